@@ -1,6 +1,7 @@
 package org.flotilladb.proto;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Sends messages and requests to other nodes, by address ({@code host:port}). Its methods do not block, and any thread may call
@@ -29,20 +30,31 @@ public interface MessageTransport extends AutoCloseable {
      */
     void request(String address, Envelope request, long timeoutMs, ResponseHandler handler);
 
-    /** Like {@link #request}. The future never fails, and completes on the thread that would run the handler. */
-    default CompletableFuture<Reply> ask(String address, Envelope request, long timeoutMs) {
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
+    /** Like {@link #request}, with a function for each outcome. */
+    default void request(
+            String address, Envelope request, long timeoutMs, Consumer<Envelope> answered, Consumer<Failure> failed) {
         request(address, request, timeoutMs, new ResponseHandler() {
             @Override
             public void onResponse(Envelope response) {
-                reply.complete(new Reply(response, null));
+                answered.accept(response);
             }
 
             @Override
             public void onFailure(Failure failure) {
-                reply.complete(new Reply(Envelope.getDefaultInstance(), failure));
+                failed.accept(failure);
             }
         });
+    }
+
+    /** Like {@link #request}. The future never fails, and completes on the thread that would run the handler. */
+    default CompletableFuture<Reply> ask(String address, Envelope request, long timeoutMs) {
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        request(
+                address,
+                request,
+                timeoutMs,
+                response -> reply.complete(new Reply(response, null)),
+                failure -> reply.complete(new Reply(Envelope.getDefaultInstance(), failure)));
         return reply;
     }
 

@@ -6,10 +6,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.tools.bench.BenchmarkRunner;
 import org.flotilladb.tools.bench.BenchmarkWorkload;
@@ -199,15 +196,7 @@ final class BenchCommand implements Callable<Integer> {
     private static final class WorkloadName implements ITypeConverter<BenchmarkWorkload> {
         @Override
         public BenchmarkWorkload convert(String name) {
-            for (BenchmarkWorkload workload : BenchmarkWorkload.values()) {
-                if (workload.label().equals(name.toLowerCase(Locale.ROOT).replace('_', '-'))) {
-                    return workload;
-                }
-            }
-            throw new picocli.CommandLine.TypeConversionException("'" + name + "' is no workload; there are "
-                    + Stream.of(BenchmarkWorkload.values())
-                            .map(BenchmarkWorkload::label)
-                            .collect(Collectors.joining(", ")));
+            return ConstantNames.parse(BenchmarkWorkload.values(), name, "workload");
         }
     }
 }

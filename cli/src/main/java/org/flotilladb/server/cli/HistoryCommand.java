@@ -5,11 +5,8 @@ import static org.flotilladb.server.cli.common.UsageException.require;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
@@ -27,7 +24,6 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.TypeConversionException;
 
 /**
  * The command {@code history} runs a workload on any database, records what its clients see, and checks the history
@@ -47,7 +43,8 @@ import picocli.CommandLine.TypeConversionException;
             "  write-skew       snapshot isolation permits write skew, and some must occur",
             "  sets             acknowledged inserts must be visible",
             "  monotonic-reads  counters that only grow, for every reader",
-            "  unique-keys      one of several inserts of a value may succeed",
+            "  causal-reads     no query may show a counter above the one that it follows",
+            "  unique-keys       one of several inserts of a value may succeed",
             "  foreign-keys     no child without its parent",
             "",
             "It drops and creates tables whose names begin with history_. It ends with exit code 1 when something",
@@ -156,15 +153,11 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     private int checkFile() throws IOException {
-        ClientHistory read;
         try {
-            read = HistoryReader.read(check);
-        } catch (HistoryFormatException e) {
-            throw new CliException(check + ": " + e.getMessage(), e);
-        }
-        ClientHistory history =
-                level == null ? read : new ClientHistory(read.workload(), level, read.parameters(), read.operations());
-        try {
+            ClientHistory read = HistoryReader.read(check);
+            ClientHistory history = level == null
+                    ? read
+                    : new ClientHistory(read.workload(), level, read.parameters(), read.operations());
             return verdict(report(history));
         } catch (HistoryFormatException e) {
             throw new CliException(check + ": " + e.getMessage(), e);
@@ -184,29 +177,17 @@ final class HistoryCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static <E extends Enum<E>> E constant(E[] constants, String name, String what) {
-        String wanted = name.toUpperCase(Locale.ROOT).replace('-', '_');
-        return Arrays.stream(constants)
-                .filter(each -> each.name().equals(wanted))
-                .findAny()
-                .orElseThrow(() -> new TypeConversionException("'" + name + "' is no " + what + "; there are "
-                        + Arrays.stream(constants)
-                                .map(each ->
-                                        each.name().toLowerCase(Locale.ROOT).replace('_', '-'))
-                                .collect(Collectors.joining(", "))));
-    }
-
     private static final class WorkloadName implements ITypeConverter<WorkloadKind> {
         @Override
         public WorkloadKind convert(String name) {
-            return constant(WorkloadKind.values(), name, "workload");
+            return ConstantNames.parse(WorkloadKind.values(), name, "workload");
         }
     }
 
     private static final class LevelName implements ITypeConverter<ConsistencyLevel> {
         @Override
         public ConsistencyLevel convert(String name) {
-            return constant(ConsistencyLevel.values(), name, "isolation level");
+            return ConstantNames.parse(ConsistencyLevel.values(), name, "isolation level");
         }
     }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.tools.simulation.FaultKind;
@@ -118,11 +119,7 @@ final class SimulateCommand implements Callable<Integer> {
                     .filter(kind -> kind.name().equalsIgnoreCase(name.strip()))
                     .findAny()
                     .orElseThrow(() -> new UsageException("there is no fault " + name + "; there are "
-                            + String.join(
-                                    ", ",
-                                    Arrays.stream(FaultKind.values())
-                                            .map(Enum::name)
-                                            .toList()))));
+                            + Arrays.stream(FaultKind.values()).map(Enum::name).collect(Collectors.joining(", ")))));
         }
         return kinds;
     }

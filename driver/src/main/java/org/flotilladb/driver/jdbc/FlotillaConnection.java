@@ -316,12 +316,20 @@ public final class FlotillaConnection implements Connection {
                 }));
     }
 
-    @Override
-    public void setAutoCommit(boolean autoCommit) throws SQLException {
+    private interface SessionChange {
+        void run() throws SQLException;
+    }
+
+    private void change(SessionChange change) throws SQLException {
         runExclusively(() -> {
-            session.setAutoCommit(autoCommit);
+            change.run();
             return null;
         });
+    }
+
+    @Override
+    public void setAutoCommit(boolean autoCommit) throws SQLException {
+        change(() -> session.setAutoCommit(autoCommit));
     }
 
     @Override
@@ -331,26 +339,17 @@ public final class FlotillaConnection implements Connection {
 
     @Override
     public void commit() throws SQLException {
-        runExclusively(() -> {
-            session.commit();
-            return null;
-        });
+        change(() -> session.commit());
     }
 
     @Override
     public void rollback() throws SQLException {
-        runExclusively(() -> {
-            session.rollback();
-            return null;
-        });
+        change(() -> session.rollback());
     }
 
     @Override
     public void setTransactionIsolation(int level) throws SQLException {
-        runExclusively(() -> {
-            session.setTransactionIsolation(level);
-            return null;
-        });
+        change(() -> session.setTransactionIsolation(level));
     }
 
     @Override
@@ -527,18 +526,12 @@ public final class FlotillaConnection implements Connection {
 
     @Override
     public void rollback(Savepoint a) throws SQLException {
-        runExclusively(() -> {
-            session.rollback(a);
-            return null;
-        });
+        change(() -> session.rollback(a));
     }
 
     @Override
     public void releaseSavepoint(Savepoint a) throws SQLException {
-        runExclusively(() -> {
-            h2().releaseSavepoint(a);
-            return null;
-        });
+        change(() -> h2().releaseSavepoint(a));
     }
 
     @Override

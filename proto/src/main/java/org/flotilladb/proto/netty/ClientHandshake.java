@@ -43,11 +43,6 @@ public final class ClientHandshake implements HandshakePolicy {
     }
 
     @Override
-    public String rejectionReason(Handshake remote) {
-        return HandshakePolicy.otherProtocol(remote);
-    }
-
-    @Override
     public Failure checkCluster(String address, Handshake remote) {
         long clusterId = remote.getClusterId();
         if (HandshakePolicy.otherProtocol(remote) != null) {

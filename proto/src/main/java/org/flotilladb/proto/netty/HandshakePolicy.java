@@ -9,10 +9,14 @@ public interface HandshakePolicy {
     int PROTOCOL_VERSION = 1;
 
     /** The handshake that this side sends. */
-    Handshake own();
+    default Handshake own() {
+        return Handshake.newBuilder().setProtocolVersion(PROTOCOL_VERSION).build();
+    }
 
     /** Why this side rejects the other one, or null if it accepts it. */
-    String rejectionReason(Handshake remote);
+    default String rejectionReason(Handshake remote) {
+        return otherProtocol(remote);
+    }
 
     /**
      * Checks the cluster of a node to which this side has connected. This check comes before the node's own rejection, because only
@@ -49,20 +53,7 @@ public interface HandshakePolicy {
     default void rejectedBy(String address, String errorMessage, boolean permanent) {}
 
     /** For requests to nodes of any cluster. It rejects only other protocol versions. Clients use {@link ClientHandshake}. */
-    HandshakePolicy CLIENT = new HandshakePolicy() {
-        private final Handshake own =
-                Handshake.newBuilder().setProtocolVersion(PROTOCOL_VERSION).build();
-
-        @Override
-        public Handshake own() {
-            return own;
-        }
-
-        @Override
-        public String rejectionReason(Handshake remote) {
-            return otherProtocol(remote);
-        }
-    };
+    HandshakePolicy CLIENT = new HandshakePolicy() {};
 
     /** The error text if the other side has another protocol version, or null. */
     static String otherProtocol(Handshake remote) {

@@ -9,6 +9,7 @@ import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.ConfState;
 
@@ -78,16 +79,6 @@ public final class GroupMembership {
         return null;
     }
 
-    /** The peer on this Store, or null. */
-    public static Peer onStore(Region region, long storeId) {
-        for (Peer peer : region.getPeersList()) {
-            if (peer.getStoreId() == storeId) {
-                return peer;
-            }
-        }
-        return null;
-    }
-
     // ---- changes ------------------------------------------------------------------------------------------------
 
     /** Returns why a membership change is invalid for a Region, or null for a valid change. */
@@ -114,7 +105,10 @@ public final class GroupMembership {
                         return "peer " + id + " is already a learner";
                     }
                     if (present == null
-                            && (id <= 0 || storeId == 0 || onStore(region, storeId) != null || !stores.add(storeId))) {
+                            && (id <= 0
+                                    || storeId == 0
+                                    || RegionPeers.onStore(region, storeId) != null
+                                    || !stores.add(storeId))) {
                         return "a new peer needs an id and a Store without a peer of Region " + region.getId();
                     }
                     voters |= present != null;

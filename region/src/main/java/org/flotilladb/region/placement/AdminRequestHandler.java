@@ -17,6 +17,7 @@ import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.PlacementSettings;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.SafePointStatus;
 import org.flotilladb.proto.SetSettingsResponse;
 import org.flotilladb.proto.SetStoreStateRequest;
@@ -27,7 +28,6 @@ import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
 import org.flotilladb.proto.Versions;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.engine.AdminOperators;
 import org.flotilladb.region.placement.engine.PlacementEngine;
 import org.flotilladb.region.placement.engine.view.PlacementPolicy;
@@ -134,7 +134,7 @@ final class AdminRequestHandler {
     private List<StoreStatus> storeStatus() {
         return engine.storeStatus(clock.nanoTime()).stream()
                 .map(status -> status.toBuilder()
-                        .setKeepsPlacement(isVoter(GroupMembership.onStore(
+                        .setKeepsPlacement(isVoter(RegionPeers.onStore(
                                 state.members(), status.getStore().getId())))
                         .build())
                 .toList();

@@ -14,6 +14,7 @@ import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.LeaseClock;
@@ -205,7 +206,7 @@ final class MemberChanges {
         for (PeerChange change : changes) {
             boolean joins = change.getKind() == PeerChangeKind.ADD_LEARNER
                     && change.getPeer().getId() == 0
-                    && GroupMembership.onStore(members, change.getPeer().getStoreId()) == null;
+                    && RegionPeers.onStore(members, change.getPeer().getStoreId()) == null;
             long id = joins ? ids.take(1) : 0;
             if (joins && id == 0) {
                 return null;

@@ -463,11 +463,6 @@ public final class PlacementGroup implements StateMachine {
 
     // ---- requests ------------------------------------------------------------------------------------------------
 
-    /** Like {@link #handle(PlacementRequest, BooleanSupplier, Consumer)}, for a request without a connection. */
-    public void handle(PlacementRequest request, Consumer<PlacementResponse> response) {
-        handle(request, () -> false, response);
-    }
-
     /**
      * Handles a request. The response is sent immediately or when the log entry is applied.
      *

@@ -15,6 +15,7 @@ import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionHeartbeatRequest;
 import org.flotilladb.proto.RegionHeartbeatResponse;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegisterStoreRequest;
 import org.flotilladb.proto.RegisterStoreResponse;
@@ -25,7 +26,6 @@ import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.engine.PlacementEngine;
 import org.flotilladb.region.placement.engine.view.PlacementPolicy;
 import org.flotilladb.region.placement.engine.view.RegionTable;
@@ -175,7 +175,7 @@ final class PlacementLeader {
     }
 
     private boolean keepsPlacement(long storeId) {
-        return GroupMembership.onStore(state.members(), storeId) != null;
+        return RegionPeers.onStore(state.members(), storeId) != null;
     }
 
     private void change(StoreChange.Builder change) {

@@ -1,5 +1,6 @@
 package org.flotilladb.region.runtime;
 
+import java.util.function.Consumer;
 import org.flotilladb.region.runtime.KvStore.Family;
 
 /**
@@ -15,6 +16,15 @@ public interface KvReader {
      * position yet, and the caller must close it.
      */
     KvCursor cursor(Family family, byte[] lower, byte[] upper);
+
+    /** Calls the visitor with a cursor at each entry of {@code [lower, upper)}. */
+    default void forEach(Family family, byte[] lower, byte[] upper, Consumer<KvCursor> visitor) {
+        try (KvCursor cursor = cursor(family, lower, upper)) {
+            for (boolean more = cursor.seek(lower); more; more = cursor.next()) {
+                visitor.accept(cursor);
+            }
+        }
+    }
 
     /** The first entry at or after {@code key} and below {@code upper}, or null. Cheaper than a cursor. */
     Pair first(Family family, byte[] key, byte[] upper);

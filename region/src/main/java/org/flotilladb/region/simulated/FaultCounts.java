@@ -16,10 +16,6 @@ public final class FaultCounts {
         counts.merge(kind, times, Long::sum);
     }
 
-    public void addAll(FaultCounts other) {
-        other.counts.forEach((kind, count) -> counts.merge(kind, count, Long::sum));
-    }
-
     public long count(String kind) {
         return counts.getOrDefault(kind, 0L);
     }

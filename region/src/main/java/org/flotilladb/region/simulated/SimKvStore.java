@@ -112,11 +112,7 @@ public final class SimKvStore implements KvStore {
         live = memory.get();
         for (Family family : Family.values()) {
             KvBatch copy = live.batch();
-            try (KvCursor cursor = durable.cursor(family, new byte[0], null)) {
-                for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                    copy.put(family, cursor.key(), cursor.value());
-                }
-            }
+            durable.forEach(family, new byte[0], null, cursor -> copy.put(family, cursor.key(), cursor.value()));
             live.write(copy);
         }
         damaged.retain(live);

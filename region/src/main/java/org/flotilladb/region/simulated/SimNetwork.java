@@ -160,8 +160,7 @@ public final class SimNetwork {
     }
 
     private boolean lost(String from, String to) {
-        if (cuts.contains(from + ">" + to)) {
-            faults.add("message cut");
+        if (cutNow(from, to)) {
             return true;
         }
         if (lossPerMille > 0 && random.nextInt(1000) < lossPerMille) {
@@ -323,21 +322,19 @@ public final class SimNetwork {
         }
 
         void complete(Envelope response) {
-            node.run(() -> {
-                if (!done) {
-                    done = true;
-                    timer.cancel();
-                    handler.onResponse(response);
-                }
-            });
+            end(() -> handler.onResponse(response));
         }
 
         void fail(MessageTransport.Failure failure) {
+            end(() -> handler.onFailure(failure));
+        }
+
+        private void end(Runnable call) {
             node.run(() -> {
                 if (!done) {
                     done = true;
                     timer.cancel();
-                    handler.onFailure(failure);
+                    call.run();
                 }
             });
         }

@@ -1,6 +1,7 @@
 package org.flotilladb.region.simulated;
 
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.Scheduler;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimNode implements Clock, Scheduler {
     private final SimTime time;
-    private final String name;
     private final long startNs;
     private final long originNs;
     private final double rate;
@@ -31,17 +31,13 @@ public final class SimNode implements Clock, Scheduler {
      * @param rate nanoseconds of this clock for each true nanosecond, for example 0.97 to 1.03
      * @param wallOffsetMs the error of the wall clock
      */
-    public SimNode(SimTime time, String name, long originNs, double rate, long wallOffsetMs) {
+    public SimNode(SimTime time, long originNs, double rate, long wallOffsetMs) {
         this.time = time;
-        this.name = name;
+
         this.startNs = time.nowNs();
         this.originNs = originNs;
         this.rate = rate;
         this.wallOffsetMs = wallOffsetMs;
-    }
-
-    public String name() {
-        return name;
     }
 
     /** Sets a callback that runs after each task while the process is alive. */
@@ -142,6 +138,13 @@ public final class SimNode implements Clock, Scheduler {
         Timer timer = new Timer(nanoTime() + Math.max(0, delayNs), task);
         timer.arm((long) (Math.max(0, delayNs) / rate));
         return () -> Objects.requireNonNull(timer.armed).cancel();
+    }
+
+    /** Completes in this process after the time, unless it dies. */
+    public CompletableFuture<Void> sleep(long forNs) {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        schedule(forNs, () -> over.complete(null));
+        return over;
     }
 
     /** A timer on the monotonic clock, which may have been stopped in the meantime. */

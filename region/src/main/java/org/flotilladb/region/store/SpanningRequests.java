@@ -8,10 +8,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.CommitResponse;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.PrewriteResponse;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.FailPoints;
@@ -77,11 +77,8 @@ final class SpanningRequests {
     }
 
     private static RegionRequest requestFor(Part part, RegionRequest whole, boolean isFirst) {
-        RegionRequest.Builder request = RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(part.state.region().getId())
-                        .setEpoch(part.state.region().getEpoch())
-                        .setPeerId(part.state.peer().peerId()));
+        RegionRequest.Builder request =
+                RegionPeers.request(part.state.region(), part.state.peer().peerId());
         if (whole.hasPrewrite()) {
             return request.setPrewrite(
                             whole.getPrewrite().toBuilder().clearMutations().addAllMutations(part.mutations))

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class PlacementClientTest {
     @Test
     void responseToLocateDoesNotIdentifyLeader() {
-        SimNode node = new SimNode(new SimTime(new SeededRandom(1), new EventHash()), "client", 0, 1, 0);
+        SimNode node = new SimNode(new SimTime(new SeededRandom(1), new EventHash()), 0, 1, 0);
         RecordingTransport transport = new RecordingTransport();
         PlacementClient client = new PlacementClient(
                 new ClientSettings(List.of("leader", "follower"), 1000, 100, 100),
@@ -43,7 +43,7 @@ class PlacementClientTest {
     @Test
     void namedLeaderIsAskedAtOnceUnlessTwoNodesNameEachOther() {
         SimTime time = new SimTime(new SeededRandom(1), new EventHash());
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         RecordingTransport transport = new RecordingTransport();
         PlacementClient client = new PlacementClient(
                 new ClientSettings(List.of("a"), 1000, 100, 100),

@@ -51,7 +51,7 @@ class RequestRouterTest {
     private static final long TIMEOUT_MS = 1000;
 
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
-    private final SimNode node = new SimNode(time, "client", 0, 1, 0);
+    private final SimNode node = new SimNode(time, 0, 1, 0);
     private final Scripted transport = new Scripted();
     private final ClientSettings settings = new ClientSettings(List.of("s1"), TIMEOUT_MS, 100, 100);
     private final ClientEnvironment environment =

@@ -55,7 +55,7 @@ abstract class SmallCluster implements MessageTransport {
     }
 
     TransactionClient client(long operationTimeoutMs) {
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         return new TransactionClient(
                 new ClientSettings(List.of("s1"), operationTimeoutMs, 100, 100),
                 new ClientEnvironment(node, node, new SeededRandom(2), this, null));

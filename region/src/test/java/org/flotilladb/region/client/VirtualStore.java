@@ -65,7 +65,7 @@ final class VirtualStore {
 
     /** @param callerRuns whether a request runs the loop of the Store, as in an embedded database */
     VirtualStore(boolean callerRuns, int clusterVersion) {
-        SimNode node = new SimNode(time, ADDRESS, 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
                         .withHighestVersion(clusterVersion)
@@ -123,7 +123,7 @@ final class VirtualStore {
     }
 
     private TransactionClient client(Predicate<RegionRequest> last, boolean asyncCommit, LocalNode local) {
-        SimNode node = new SimNode(time, "client" + ++clients, 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         return new TransactionClient(
                 ClientSettings.of(List.of(ADDRESS)).withAsyncCommit(asyncCommit),
                 new ClientEnvironment(

@@ -60,7 +60,7 @@ class ClusterVersionTest {
         }
 
         void start(int highestVersion) {
-            process = new SimNode(time, address(), 0, 1, 0);
+            process = new SimNode(time, 0, 1, 0);
             failure = null;
             store = new Store(
                     StoreSettings.of(number, ADDRESSES, GroupSettings.DEFAULT, false)
@@ -114,7 +114,7 @@ class ClusterVersionTest {
     }
 
     private TransactionClient client() {
-        SimNode process = new SimNode(time, "client", 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         return new TransactionClient(
                 ClientSettings.of(ADDRESSES),
                 new ClientEnvironment(process, process, new SeededRandom(99), transport, null));

@@ -76,7 +76,7 @@ class JoiningStoresTest {
         void start(String... others) {
             List<String> all = new ArrayList<>(List.of(address));
             all.addAll(List.of(others));
-            process = new SimNode(time, address, 0, 1, 0);
+            process = new SimNode(time, 0, 1, 0);
             store = new Store(
                     StoreSettings.of(ClusterRecord.read(data) == null ? 1 : 0, all, GroupSettings.DEFAULT, false)
                             .withDisk(() -> FREE_BYTES, 1)
@@ -186,7 +186,7 @@ class JoiningStoresTest {
     private Node first() {
         Node node = new Node(1);
         node.start();
-        SimNode process = new SimNode(time, "client", 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(List.of(node.address)),
                 new ClientEnvironment(process, process, new SeededRandom(99), transport, null));

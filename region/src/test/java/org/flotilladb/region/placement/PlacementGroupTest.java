@@ -72,7 +72,7 @@ class PlacementGroupTest {
 
     @BeforeEach
     void open() {
-        SimNode node = new SimNode(time, "node", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         LocalTransport transport = new LocalTransport(null);
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, true)

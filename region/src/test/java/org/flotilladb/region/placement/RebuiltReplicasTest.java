@@ -63,7 +63,7 @@ class RebuiltReplicasTest {
         }
         for (int i = 1; i <= count; i++) {
             String address = addresses.get(i - 1);
-            SimNode node = new SimNode(time, address, 0, 1, 0);
+            SimNode node = new SimNode(time, 0, 1, 0);
             KvStore disk = new MemoryKvStore();
             Store store = new Store(
                     StoreSettings.of(i, addresses, GroupSettings.DEFAULT, false)
@@ -83,7 +83,7 @@ class RebuiltReplicasTest {
             stores.add(store);
             store.start();
         }
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(addresses), new ClientEnvironment(node, node, new SeededRandom(99), transport, null));
         run(5000);

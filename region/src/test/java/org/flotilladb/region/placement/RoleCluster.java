@@ -68,7 +68,7 @@ final class RoleCluster {
         }
 
         void startAs(StoreRole now) {
-            process = new SimNode(time, address, 0, 1, 0);
+            process = new SimNode(time, 0, 1, 0);
             store = new Store(
                     settings.apply(StoreSettings.of(nodes.indexOf(this) + 1, addresses, GroupSettings.DEFAULT, false)
                             .withLogs(new LogSettings(10, 1 << 10, 1 << 20))
@@ -138,7 +138,7 @@ final class RoleCluster {
             addresses.add(node.address);
         }
         nodes.forEach(Node::start);
-        SimNode process = new SimNode(time, "client", 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(addresses),
                 new ClientEnvironment(

@@ -54,7 +54,7 @@ class BusyStoreTest {
         List<String> addresses = List.of("s1", "s2", "s3");
         List<Store> all = new ArrayList<>();
         for (int i = 1; i <= addresses.size(); i++) {
-            SimNode node = new SimNode(time, "s" + i, 0, 1, 0);
+            SimNode node = new SimNode(time, 0, 1, 0);
             Store store = new Store(
                     StoreSettings.of(i, addresses, GroupSettings.DEFAULT, false),
                     node,
@@ -81,7 +81,7 @@ class BusyStoreTest {
             all.add(store);
             store.start();
         }
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(addresses), new ClientEnvironment(node, node, new SeededRandom(99), transport, null));
         run(5000);

@@ -69,7 +69,7 @@ class InvalidMessageTest {
             addresses.add(address(i));
         }
         for (int i = 1; i <= STORES; i++) {
-            SimNode node = new SimNode(time, address(i), 0, 1, 0);
+            SimNode node = new SimNode(time, 0, 1, 0);
             Store store = new Store(
                     StoreSettings.of(i, addresses, GroupSettings.DEFAULT, false),
                     node,
@@ -85,7 +85,7 @@ class InvalidMessageTest {
             stores.add(store);
             store.start();
         }
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(addresses), new ClientEnvironment(node, node, new SeededRandom(99), transport, null));
         run(5000);

@@ -16,6 +16,7 @@ import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.EntryType;
@@ -23,7 +24,6 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -78,7 +78,7 @@ class MajorityRecoveryTest {
     }
 
     private void start(int node) {
-        SimNode process = new SimNode(time, ADDRESSES.get(node), 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         Store store = new Store(
                 StoreSettings.of(node + 1, ADDRESSES, GroupSettings.DEFAULT, false),
                 process,
@@ -97,7 +97,7 @@ class MajorityRecoveryTest {
     }
 
     private TransactionClient client() {
-        SimNode process = new SimNode(time, "client", 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         return new TransactionClient(
                 ClientSettings.of(ADDRESSES),
                 new ClientEnvironment(process, process, new SeededRandom(99), transport, null));
@@ -175,8 +175,7 @@ class MajorityRecoveryTest {
     void survivorKeepsReplicaThatWasBeingRemoved() {
         Region region = RegionData.regions(data.get(0)).get(0);
         long group = region.getId();
-        Peer own =
-                GroupMembership.onStore(region, ClusterRecord.read(data.get(0)).getStoreId());
+        Peer own = RegionPeers.onStore(region, ClusterRecord.read(data.get(0)).getStoreId());
         byte[] command = RegionEntry.newBuilder()
                 .setEpoch(region.getEpoch())
                 .setChangePeers(ChangePeersRequest.newBuilder()

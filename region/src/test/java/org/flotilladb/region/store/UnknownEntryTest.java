@@ -53,7 +53,7 @@ class UnknownEntryTest {
         for (int number = 1; number <= ADDRESSES.size(); number++) {
             start(number);
         }
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         TransactionClient client = new TransactionClient(
                 ClientSettings.of(ADDRESSES), new ClientEnvironment(node, node, new SeededRandom(99), transport, null));
         write(client, 1);
@@ -76,7 +76,7 @@ class UnknownEntryTest {
     }
 
     private void start(int number) {
-        SimNode node = new SimNode(time, ADDRESSES.get(number - 1), 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         Store store = new Store(
                 StoreSettings.of(number, ADDRESSES, GroupSettings.DEFAULT, false),
                 node,

@@ -180,15 +180,6 @@ final class NodeLobby implements AutoCloseable {
 
     /** Members of a cluster connect to the nodes that their name server lists, which may be more than this one's does. */
     private final class Greetings implements HandshakePolicy {
-        @Override
-        public Handshake own() {
-            return CLIENT.own();
-        }
-
-        @Override
-        public String rejectionReason(Handshake remote) {
-            return HandshakePolicy.otherProtocol(remote);
-        }
 
         @Override
         public void welcomed(Handshake remote) {

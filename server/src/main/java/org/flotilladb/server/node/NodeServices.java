@@ -90,8 +90,8 @@ final class NodeServices {
         inquiries = new InquiryRelay(parts.keep(new ThreadScheduler("flotilla-inquiries", 1)));
         forwarder = new RequestForwarder(store, node.transport);
         missing = new MissingNodes(node.transport, () -> others(options.advertise(), storage.data));
-        founding = parts.keep(FoundingMonitor.watch(
-                scheduler, options.timing().foundingCheckMs(), node::hasCluster, missing, notice));
+        founding = parts.keep(
+                new FoundingMonitor(scheduler, options.timing().foundingCheckMs(), node::hasCluster, missing, notice));
         majority = parts.keep(new MajorityMonitor(
                         scheduler,
                         options.timing().majorityCheckMs(),
@@ -112,11 +112,11 @@ final class NodeServices {
         forChecks = keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS);
         backups = parts.keep(new NodeBackups(store, node.transport, forBackups, forChecks, options.backupPlaces()));
         options.restores().forEach(backups::expectRestore);
-        removal = parts.keep(RemovalMonitor.watch(scheduler, store, notice, fatal));
+        removal = parts.keep(new RemovalMonitor(scheduler, store, notice, fatal));
         parts.keep(
                 new SecurityMonitor(scheduler, new SystemClock(), security::warning, message -> LOG.warn("{}", message))
                         .start());
-        healing = parts.keep(CorruptionRestart.watch(scheduler, store::hasDamage, storage.directory.dataPath(), fatal));
+        healing = parts.keep(new CorruptionRestart(scheduler, store::hasDamage, storage.directory.dataPath(), fatal));
         if (options.discovery().isOn()) {
             parts.keep(new DiscoveryMonitor(this::strangers, missing));
         }

@@ -37,20 +37,14 @@ final class RequestForwarder {
     private void send(String address, Envelope request, Responder responder) {
         long timeoutMs = Math.max(1, Math.min(request.getForward().getTimeoutMs(), MAX_TIMEOUT_MS));
         transport.request(
-                address, request.toBuilder().clearForward().build(), timeoutMs, new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        responder.respond(response.toBuilder()
-                                .setForward(Forward.getDefaultInstance())
-                                .build());
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        responder.respond(
-                                failure(failure.message(), failure.kind() == MessageTransport.Failure.Kind.NOT_SENT));
-                    }
-                });
+                address,
+                request.toBuilder().clearForward().build(),
+                timeoutMs,
+                response -> responder.respond(response.toBuilder()
+                        .setForward(Forward.getDefaultInstance())
+                        .build()),
+                failure -> responder.respond(
+                        failure(failure.message(), failure.kind() == MessageTransport.Failure.Kind.NOT_SENT)));
     }
 
     private static Envelope failure(String message, boolean notSent) {

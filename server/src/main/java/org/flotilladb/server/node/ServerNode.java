@@ -17,7 +17,6 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.store.Store;
-import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.access.NodesOnlyAuthenticator;
@@ -47,8 +46,8 @@ public final class ServerNode implements AutoCloseable {
     final NodeHandshake policy;
     final NettyTransport transport;
     final Store store;
+    final NodeProbes probes;
 
-    private final NodeProbes probes;
     private final DataDirectory directory;
     private final NodeMembership membership;
     private final NodeServices services;
@@ -222,10 +221,6 @@ public final class ServerNode implements AutoCloseable {
         return probes.isReady();
     }
 
-    NodeProbes probes() {
-        return probes;
-    }
-
     /** Transfers votes and leaders to other nodes before a stop. The node continues to serve. */
     void handOver() {
         services.handOver();
@@ -314,10 +309,5 @@ public final class ServerNode implements AutoCloseable {
     /** Connections to the other nodes for clients in this process. They learn from the Store which nodes are silent. */
     MessageTransport clientTransport() {
         return transport.sibling(policy.ofClients());
-    }
-
-    /** Returns the counters of the Store since its start. */
-    StoreCounters counters() {
-        return store.counters();
     }
 }

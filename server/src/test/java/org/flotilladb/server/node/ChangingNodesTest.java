@@ -204,7 +204,7 @@ class ChangingNodesTest {
 
         ServerNode returned = start(options.apply(2));
         // No probe asks the new node while the cluster is complete.
-        await(() -> !fourth.probes().isJoining());
+        await(() -> !fourth.probes.isJoining());
         returned.close();
         await(() -> get(http.get(3), "/ready").startsWith("503 not ready: "));
         await(() -> get(http.get(3), "/serving").equals("200 serving"));

@@ -296,14 +296,15 @@ class ServerNodeTest {
             try (NettyTransport transport = new NettyTransport(threads, seven, ClientSecurity.NONE, () -> {})) {
                 long sent = 0;
                 // Messages have no response, and messages before the connection exists may be lost.
-                while (node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) == 0) {
+                while (node.store.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) == 0) {
                     transport.send(at, heartbeat(7));
                     transport.send(at, heartbeat(8));
                     sent++;
                     LockSupport.parkNanos(20_000_000);
                 }
                 assertTrue(
-                        node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) <= sent, "its own name is its own");
+                        node.store.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) <= sent,
+                        "its own name is its own");
             }
         }
     }

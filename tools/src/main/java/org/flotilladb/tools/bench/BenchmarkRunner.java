@@ -1,11 +1,10 @@
 package org.flotilladb.tools.bench;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.OffsetDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -107,22 +106,11 @@ public final class BenchmarkRunner {
             return null;
         }
         return () -> {
-            long usedNs = 0;
-            boolean reported = false;
-            try (Statement statement = connection.createStatement();
-                    ResultSet rows = statement.executeQuery("SELECT * FROM FLOTILLA_STATUS()")) {
-                while (rows.next()) {
-                    if (rows.getString("NAME").equals(CPU_COUNTER)) {
-                        reported = true;
-                        usedNs += TimeUnit.MILLISECONDS.toNanos(rows.getLong("STATUS_VALUE"));
-                    }
-                }
+            Long usedMs = NodeCounters.sums(connection, CPU_COUNTER).get(CPU_COUNTER);
+            if (usedMs == null) {
+                throw new SQLException("the nodes do not report " + CPU_COUNTER + ": list their processes with --pids");
             }
-            if (!reported) {
-                throw new SQLException(
-                        "the nodes do not report " + CPU_COUNTER + ": list their processes with" + " --pids");
-            }
-            return usedNs;
+            return TimeUnit.MILLISECONDS.toNanos(usedMs);
         };
     }
 
@@ -133,16 +121,6 @@ public final class BenchmarkRunner {
     }
 
     static String quote(String text) {
-        StringBuilder json = new StringBuilder("\"");
-        text.chars().forEach(c -> {
-            if (c == '"' || c == '\\') {
-                json.append('\\').append((char) c);
-            } else if (c < ' ') {
-                json.append(String.format(Locale.ROOT, "\\u%04x", c));
-            } else {
-                json.append((char) c);
-            }
-        });
-        return json.append('"').toString();
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
     }
 }

@@ -20,21 +20,6 @@ final class BenchmarkSchema {
     private static final int BATCH = 500;
     private static final String FILLER = "the quick brown fox jumps over the lazy dog and comes back at dusk ";
 
-    /** Workloads on bench_items. */
-    private static final Set<BenchmarkWorkload> ITEMS = EnumSet.of(
-            BenchmarkWorkload.POINT_READ,
-            BenchmarkWorkload.FIVE_READS,
-            BenchmarkWorkload.MOSTLY_READS,
-            BenchmarkWorkload.LATEST,
-            BenchmarkWorkload.TOP,
-            BenchmarkWorkload.LIKE,
-            BenchmarkWorkload.DISTINCT,
-            BenchmarkWorkload.POINT_UPDATE,
-            BenchmarkWorkload.INSERT,
-            BenchmarkWorkload.RANGE,
-            BenchmarkWorkload.INDEX_READ,
-            BenchmarkWorkload.HOT_ROW,
-            BenchmarkWorkload.IMPORT);
     /** Workloads on bench_accounts and the other tables of TPC-B. */
     private static final Set<BenchmarkWorkload> BANK = EnumSet.of(
             BenchmarkWorkload.TPCB,
@@ -67,7 +52,7 @@ final class BenchmarkSchema {
         for (String table : OrderSchema.TABLES) {
             dropIfThere(connection, "bench_" + table);
         }
-        boolean items = workloads.stream().anyMatch(ITEMS::contains);
+        boolean items = workloads.stream().anyMatch(BenchmarkSchema::usesItems);
         boolean bank = workloads.stream().anyMatch(BANK::contains);
         boolean halves = workloads.stream().anyMatch(HALVES::contains);
         connection.setAutoCommit(true);
@@ -110,6 +95,10 @@ final class BenchmarkSchema {
         if (workloads.contains(BenchmarkWorkload.TPCC)) {
             OrderSchema.of(rows, branches).load(connection, regions);
         }
+    }
+
+    private static boolean usesItems(BenchmarkWorkload workload) {
+        return !BANK.contains(workload) && !HALVES.contains(workload) && workload != BenchmarkWorkload.TPCC;
     }
 
     static void split(Connection connection, String table, int rows, int regions) throws SQLException {

@@ -13,256 +13,190 @@ import java.util.function.Supplier;
  */
 public enum BenchmarkWorkload {
     /** One row by primary key, autocommit. */
-    POINT_READ {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return readByKey(connection, size, random);
-        }
-    },
+    POINT_READ((connection, size, random) -> {
+        connection.setAutoCommit(true);
+        return readByKey(connection, size, random);
+    }),
 
     /** One transaction that reads five rows by primary key. */
-    FIVE_READS {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(false);
-            Client read = readByKey(connection, size, random);
-            return () -> {
-                for (int i = 0; i < 5; i++) {
-                    read.run();
-                }
-                connection.commit();
-            };
-        }
-    },
+    FIVE_READS((connection, size, random) -> {
+        connection.setAutoCommit(false);
+        Client read = readByKey(connection, size, random);
+        return () -> {
+            for (int i = 0; i < 5; i++) {
+                read.run();
+            }
+            connection.commit();
+        };
+    }),
 
     /** 95 % point reads and 5 % point updates. */
-    MOSTLY_READS {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            Client read = POINT_READ.client(connection, size, random);
-            Client update = POINT_UPDATE.client(connection, size, random);
-            return () -> (random.nextInt(20) == 0 ? update : read).run();
-        }
-    },
+    MOSTLY_READS((connection, size, random) -> {
+        Client read = POINT_READ.client(connection, size, random);
+        Client update = updateByKey(connection, size, random);
+        return () -> (random.nextInt(20) == 0 ? update : read).run();
+    }),
 
     /** 100 consecutive rows by primary key, autocommit. */
-    RANGE {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return readRange(connection, "SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?", size, random);
-        }
-    },
+    RANGE((connection, size, random) ->
+            readRange(connection, "SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?", size, random)),
     /** About 10 rows by a secondary index, autocommit. */
-    INDEX_READ {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return () -> {
-                PreparedStatement select = connection.prepare("SELECT val, txt FROM bench_items WHERE grp = ?");
-                select.setInt(1, random.nextInt(BenchmarkSchema.groups(size.rows())));
-                expectOne(Math.min(1, read(select)));
-            };
-        }
-    },
+    INDEX_READ((connection, size, random) -> {
+        connection.setAutoCommit(true);
+        return () -> {
+            PreparedStatement select = connection.prepare("SELECT val, txt FROM bench_items WHERE grp = ?");
+            select.setInt(1, random.nextInt(BenchmarkSchema.groups(size.rows())));
+            expectOne(Math.min(1, read(select)));
+        };
+    }),
     /** COUNT and SUM over all accounts, autocommit. */
-    COUNT {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return () -> {
-                PreparedStatement select = connection.prepare("SELECT COUNT(*), SUM(balance) FROM bench_accounts");
-                try (ResultSet rows = select.executeQuery()) {
-                    expect(size.rows(), rows.next() ? rows.getInt(1) : 0);
-                }
-            };
-        }
-    },
+    COUNT((connection, size, random) -> {
+        connection.setAutoCommit(true);
+        return () -> {
+            PreparedStatement select = connection.prepare("SELECT COUNT(*), SUM(balance) FROM bench_accounts");
+            try (ResultSet rows = select.executeQuery()) {
+                expect(size.rows(), rows.next() ? rows.getInt(1) : 0);
+            }
+        };
+    }),
     /** The last 20 rows in the order of an index. */
-    LATEST {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return query(connection, "SELECT val, txt FROM bench_items ORDER BY grp DESC FETCH FIRST 20 ROWS ONLY");
-        }
-    },
+    LATEST((connection, size, random) ->
+            query(connection, "SELECT val, txt FROM bench_items ORDER BY grp DESC FETCH FIRST 20 ROWS ONLY")),
     /** The first 20 rows in an order that no index has. */
-    TOP {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return query(connection, "SELECT val, txt FROM bench_items ORDER BY val, grp FETCH FIRST 20 ROWS ONLY");
-        }
-    },
+    TOP((connection, size, random) ->
+            query(connection, "SELECT val, txt FROM bench_items ORDER BY val, grp FETCH FIRST 20 ROWS ONLY")),
     /** A search for a part of a text, in all rows. */
-    LIKE {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            String part = BenchmarkSchema.text(size.rows() - 1).substring(1, 6);
-            return query(connection, "SELECT val, txt FROM bench_items WHERE txt LIKE '%" + part + "%'");
-        }
-    },
+    LIKE((connection, size, random) -> {
+        String part = BenchmarkSchema.text(size.rows() - 1).substring(1, 6);
+        return query(connection, "SELECT val, txt FROM bench_items WHERE txt LIKE '%" + part + "%'");
+    }),
     /** The number of distinct values of an index. */
-    DISTINCT {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return query(connection, "SELECT 'groups', COUNT(DISTINCT grp) FROM bench_items");
-        }
-    },
+    DISTINCT((connection, size, random) -> query(connection, "SELECT 'groups', COUNT(DISTINCT grp) FROM bench_items")),
     /** The sum of the accounts of each branch. */
-    GROUP {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return query(connection, "SELECT branch_id, SUM(balance) FROM bench_accounts GROUP BY branch_id");
-        }
-    },
+    GROUP((connection, size, random) ->
+            query(connection, "SELECT branch_id, SUM(balance) FROM bench_accounts GROUP BY branch_id")),
     /** 100 consecutive accounts with their branches. */
-    JOIN {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            return readRange(
-                    connection,
-                    "SELECT a.balance, b.filler FROM bench_accounts a JOIN bench_branches b ON b.id = a.branch_id"
-                            + " WHERE a.id >= ? AND a.id < ?",
-                    size,
-                    random);
-        }
-    },
+    JOIN((connection, size, random) -> readRange(
+            connection,
+            "SELECT a.balance, b.filler FROM bench_accounts a JOIN bench_branches b ON b.id = a.branch_id"
+                    + " WHERE a.id >= ? AND a.id < ?",
+            size,
+            random)),
     /** All clients increment the same row, autocommit. */
-    HOT_ROW {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return () -> {
-                PreparedStatement update = connection.prepare("UPDATE bench_items SET val = val + 1 WHERE id = 0");
-                expectOne(update.executeUpdate());
-            };
-        }
-    },
+    HOT_ROW((connection, size, random) -> {
+        connection.setAutoCommit(true);
+        return () -> {
+            PreparedStatement update = connection.prepare("UPDATE bench_items SET val = val + 1 WHERE id = 0");
+            expectOne(update.executeUpdate());
+        };
+    }),
     /** One column of one row by primary key, autocommit. */
-    POINT_UPDATE {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return () -> {
-                PreparedStatement update = connection.prepare("UPDATE bench_items SET val = ? WHERE id = ?");
-                update.setInt(1, random.nextInt());
-                update.setInt(2, random.nextInt(size.rows()));
-                expectOne(update.executeUpdate());
-            };
-        }
-    },
+    POINT_UPDATE(BenchmarkWorkload::updateByKey),
 
     /** One row of about 100 bytes with a new primary key and a secondary index, autocommit. */
-    INSERT {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            return () -> {
-                PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
-                setNewRow(insert, size, random);
-                expectOne(insert.executeUpdate());
-            };
-        }
-    },
+    INSERT((connection, size, random) -> {
+        connection.setAutoCommit(true);
+        return () -> {
+            PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
+            setNewRow(insert, size, random);
+            expectOne(insert.executeUpdate());
+        };
+    }),
     /** One transaction that inserts 1,000 such rows as a batch. */
-    IMPORT {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(false);
-            return () -> {
-                PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
-                for (int i = 0; i < 1000; i++) {
-                    setNewRow(insert, size, random);
-                    insert.addBatch();
-                }
-                insert.executeBatch();
-                connection.commit();
-            };
-        }
-    },
+    IMPORT((connection, size, random) -> {
+        connection.setAutoCommit(false);
+        return () -> {
+            PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
+            for (int i = 0; i < 1000; i++) {
+                setNewRow(insert, size, random);
+                insert.addBatch();
+            }
+            insert.executeBatch();
+            connection.commit();
+        };
+    }),
     /** One transaction that moves an amount between two accounts. It updates the lower one first, so there is no deadlock. */
-    TRANSFER {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(false);
-            String account = addTo("accounts");
-            return () -> {
-                int one = random.nextInt(size.rows());
-                int other = random.nextInt(size.rows());
-                int amount = random.nextInt(-5000, 5001);
-                add(connection.prepare(account), amount, Math.min(one, other));
-                add(connection.prepare(account), -amount, Math.max(one, other));
-                connection.commit();
-            };
-        }
-    },
+    TRANSFER((connection, size, random) -> {
+        connection.setAutoCommit(false);
+        String account = addTo("accounts");
+        return () -> {
+            int one = random.nextInt(size.rows());
+            int other = random.nextInt(size.rows());
+            int amount = random.nextInt(-5000, 5001);
+            add(connection.prepare(account), amount, Math.min(one, other));
+            add(connection.prepare(account), -amount, Math.max(one, other));
+            connection.commit();
+        };
+    }),
     /** One statement that updates two rows in the first half of a table, which is one Region. Autocommit. */
-    COMMIT_ONE_REGION {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            int half = size.rows() / 2;
-            return updateTwo(connection, () -> {
-                int first = random.nextInt(half);
-                return new int[] {first, (first + 1 + random.nextInt(half - 1)) % half};
-            });
-        }
-    },
+    COMMIT_ONE_REGION((connection, size, random) -> {
+        int half = size.rows() / 2;
+        return updateTwo(connection, () -> {
+            int first = random.nextInt(half);
+            return new int[] {first, (first + 1 + random.nextInt(half - 1)) % half};
+        });
+    }),
 
     /** One statement that updates one row in each half of a table, in two Regions. Autocommit. */
-    COMMIT_TWO_REGIONS {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            int half = size.rows() / 2;
-            return updateTwo(connection, () -> new int[] {random.nextInt(half), half + random.nextInt(half)});
-        }
-    },
+    COMMIT_TWO_REGIONS((connection, size, random) -> {
+        int half = size.rows() / 2;
+        return updateTwo(connection, () -> new int[] {random.nextInt(half), half + random.nextInt(half)});
+    }),
 
     /**
      * One transaction that adds an amount to an account, its teller and its branch, reads the account, and inserts a
      * row into the history.
      */
-    TPCB {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(false);
-            String account = addTo("accounts");
-            String teller = addTo("tellers");
-            String branch = addTo("branches");
-            return () -> {
-                PreparedStatement history = connection.prepare("INSERT INTO bench_history VALUES (?, ?, ?, ?, ?, ?)");
-                PreparedStatement read = connection.prepare("SELECT balance FROM bench_accounts WHERE id = ?");
-                int accountId = random.nextInt(size.rows());
-                int tellerId = random.nextInt(size.branches() * BenchmarkSchema.TELLERS_PER_BRANCH);
-                int branchId = tellerId / BenchmarkSchema.TELLERS_PER_BRANCH;
-                int amount = random.nextInt(-5000, 5001);
-                add(connection.prepare(account), amount, accountId);
-                read.setInt(1, accountId);
-                try (ResultSet rows = read.executeQuery()) {
-                    expectOne(rows.next() ? 1 : 0);
-                }
-                add(connection.prepare(teller), amount, tellerId);
-                add(connection.prepare(branch), amount, branchId);
-                history.setLong(1, size.nextId().getAndIncrement());
-                history.setInt(2, accountId);
-                history.setInt(3, tellerId);
-                history.setInt(4, branchId);
-                history.setInt(5, amount);
-                history.setString(6, BenchmarkSchema.text(accountId).substring(0, 22));
-                expectOne(history.executeUpdate());
-                connection.commit();
-            };
-        }
-    },
+    TPCB((connection, size, random) -> {
+        connection.setAutoCommit(false);
+        String account = addTo("accounts");
+        String teller = addTo("tellers");
+        String branch = addTo("branches");
+        return () -> {
+            PreparedStatement history = connection.prepare("INSERT INTO bench_history VALUES (?, ?, ?, ?, ?, ?)");
+            PreparedStatement read = connection.prepare("SELECT balance FROM bench_accounts WHERE id = ?");
+            int accountId = random.nextInt(size.rows());
+            int tellerId = random.nextInt(size.branches() * BenchmarkSchema.TELLERS_PER_BRANCH);
+            int branchId = tellerId / BenchmarkSchema.TELLERS_PER_BRANCH;
+            int amount = random.nextInt(-5000, 5001);
+            add(connection.prepare(account), amount, accountId);
+            read.setInt(1, accountId);
+            try (ResultSet rows = read.executeQuery()) {
+                expectOne(rows.next() ? 1 : 0);
+            }
+            add(connection.prepare(teller), amount, tellerId);
+            add(connection.prepare(branch), amount, branchId);
+            history.setLong(1, size.nextId().getAndIncrement());
+            history.setInt(2, accountId);
+            history.setInt(3, tellerId);
+            history.setInt(4, branchId);
+            history.setInt(5, amount);
+            history.setString(6, BenchmarkSchema.text(accountId).substring(0, 22));
+            expectOne(history.executeUpdate());
+            connection.commit();
+        };
+    }),
 
     /** One transaction of a mix like TPC-C. */
-    TPCC {
-        @Override
-        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(false);
-            return new OrderEntry(connection, size, random);
-        }
-    };
+    TPCC((connection, size, random) -> {
+        connection.setAutoCommit(false);
+        return new OrderEntry(connection, size, random);
+    });
 
-    abstract Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException;
+    @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
+    private final Setup setup;
+
+    BenchmarkWorkload(Setup setup) {
+        this.setup = setup;
+    }
+
+    Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
+        return setup.client(connection, size, random);
+    }
+
+    private interface Setup {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException;
+    }
 
     /** The name on the command line and in reports. */
     public String label() {
@@ -286,6 +220,17 @@ public enum BenchmarkWorkload {
             if (read(select) == 0) {
                 throw new SQLException("a row of bench_items is missing");
             }
+        };
+    }
+
+    private static Client updateByKey(BenchConnection connection, Size size, SplittableRandom random)
+            throws SQLException {
+        connection.setAutoCommit(true);
+        return () -> {
+            PreparedStatement update = connection.prepare("UPDATE bench_items SET val = ? WHERE id = ?");
+            update.setInt(1, random.nextInt());
+            update.setInt(2, random.nextInt(size.rows()));
+            expectOne(update.executeUpdate());
         };
     }
 

@@ -1,9 +1,7 @@
 package org.flotilladb.tools.bench;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import org.flotilladb.base.JitCompilers;
 
 /** Shows when a warm-up may end. It watches the JIT compilers of this process and of the nodes of a cluster. Used by one thread. */
@@ -37,10 +35,6 @@ public final class CompilerActivity {
         if (!isNode && !url.startsWith("jdbc:flotilla://")) {
             return ownMs;
         }
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(
-                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
-            return ownMs + (rows.next() ? rows.getLong(1) : 0);
-        }
+        return ownMs + NodeCounters.sums(connection, "compiler_ms").getOrDefault("compiler_ms", 0L);
     }
 }

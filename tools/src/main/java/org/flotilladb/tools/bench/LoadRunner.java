@@ -57,8 +57,7 @@ public final class LoadRunner {
                 connections.add(source.open());
             }
             phase(threads, workload, connections, warmUpNs);
-            Phase measured = phase(threads, workload, connections, measureNs);
-            return measured.result(workload, clients);
+            return phase(threads, workload, connections, measureNs);
         } finally {
             threads.shutdownNow();
             for (Connection connection : connections) {
@@ -67,10 +66,12 @@ public final class LoadRunner {
         }
     }
 
-    private Phase phase(
+    private BenchResult phase(
             ExecutorService threads, BenchmarkWorkload workload, List<Connection> connections, long durationNs)
             throws SQLException, InterruptedException {
-        Phase phase = new Phase(processorTime.sample(), nodes == null ? null : nodes.sample());
+        ProcessorTime.Sample before = processorTime.sample();
+        NodeCounters.Sample countedBefore = nodes == null ? null : nodes.sample();
+        Phase phase = new Phase();
         CyclicBarrier start = new CyclicBarrier(connections.size(), phase::begin);
         List<Callable<Histogram>> loops = new ArrayList<>();
 
@@ -91,36 +92,23 @@ public final class LoadRunner {
                 throw e.getCause() instanceof SQLException sql ? sql : new SQLException(e.getCause());
             }
         }
-        phase.end();
-        return phase;
+        long elapsedNs = System.nanoTime() - phase.startNs;
+        ProcessorTime.Sample used = processorTime.sample().minus(before);
+        NodeCounters.Sample counted = nodes == null ? null : nodes.sample().minus(countedBefore);
+        return new BenchResult(
+                workload, connections.size(), elapsedNs, phase.latencies, phase.retries.get(), used, counted);
     }
 
     /** The state that the clients of a phase share. */
-    private final class Phase {
+    private static final class Phase {
         private final Histogram latencies = new Histogram(LONGEST_NS, 3);
         private final AtomicLong retries = new AtomicLong();
         private volatile long startNs;
         private volatile boolean failed;
-        private long elapsedNs;
-        private final ProcessorTime.Sample before;
-        private final NodeCounters.Sample countedBefore;
-        private ProcessorTime.Sample used;
-        private NodeCounters.Sample counted;
-
-        Phase(ProcessorTime.Sample before, NodeCounters.Sample countedBefore) {
-            this.before = before;
-            this.countedBefore = countedBefore;
-        }
 
         /** Starts the measurement. Called directly before the clients start. */
         void begin() {
             startNs = System.nanoTime();
-        }
-
-        void end() throws SQLException {
-            elapsedNs = System.nanoTime() - startNs;
-            used = processorTime.sample().minus(before);
-            counted = nodes == null ? null : nodes.sample().minus(countedBefore);
         }
 
         Histogram loop(BenchmarkWorkload.Client client, Connection connection, long durationNs) throws SQLException {
@@ -154,10 +142,6 @@ public final class LoadRunner {
                     retries.incrementAndGet();
                 }
             }
-        }
-
-        BenchResult result(BenchmarkWorkload workload, int clients) {
-            return new BenchResult(workload, clients, elapsedNs, latencies, retries.get(), used, counted);
         }
     }
 

@@ -4,6 +4,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /** Reads the counters of {@code FLOTILLA_STATUS()}, summed over all nodes of a Flotilla database. */
 final class NodeCounters {
@@ -38,24 +42,26 @@ final class NodeCounters {
     }
 
     Sample sample() throws SQLException {
-        long syncs = 0;
-        long logEntries = 0;
-        long messages = 0;
-        long requests = 0;
+        Map<String, Long> sums = sums(connection, "syncs", "log_entries", "messages_sent", "requests");
+        ToLongFunction<String> sum = name -> sums.getOrDefault(name, 0L);
+        return new Sample(
+                sum.applyAsLong("syncs"),
+                sum.applyAsLong("log_entries"),
+                sum.applyAsLong("messages_sent"),
+                sum.applyAsLong("requests"));
+    }
+
+    /** The result lacks the counters that no node reports. */
+    static Map<String, Long> sums(Connection connection, String... names) throws SQLException {
+        Map<String, Long> sums = new HashMap<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT NAME, STATUS_VALUE FROM FLOTILLA_STATUS()")) {
             while (rows.next()) {
-                switch (rows.getString(1)) {
-                    case "syncs" -> syncs += rows.getLong(2);
-                    case "log_entries" -> logEntries += rows.getLong(2);
-                    case "messages_sent" -> messages += rows.getLong(2);
-                    case "requests" -> requests += rows.getLong(2);
-                    default -> {
-                        // Other counters are ignored.
-                    }
+                if (List.of(names).contains(rows.getString(1))) {
+                    sums.merge(rows.getString(1), rows.getLong(2), Long::sum);
                 }
             }
         }
-        return new Sample(syncs, logEntries, messages, requests);
+        return sums;
     }
 }

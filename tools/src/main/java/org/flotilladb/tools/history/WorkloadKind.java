@@ -8,46 +8,34 @@ import java.util.Locale;
  */
 public enum WorkloadKind {
     /** Transactions that read lists and append to them: the general test of isolation. The elements of each list are unique. */
-    LIST_APPEND("transactions read lists and append to them; their dependencies must have no forbidden cycle"),
+    LIST_APPEND,
     /** Single reads, writes and compare-and-sets of registers, whose first value is 0. */
-    REGISTER("single reads, writes and compare-and-sets; each register must be linearizable"),
+    REGISTER,
     /** Transfers between accounts, and reads of all accounts. */
-    BANK("transfers between accounts; each snapshot must have the same total"),
+    BANK,
     /** Keys in groups. Each key is written once, by an operation of its own. Reads return a whole group. */
-    LONG_FORK("independent writes; all reads must see them in the same order"),
+    LONG_FORK,
     /**
      * Transactions read both keys of a pair and write one of them if both are empty. SNAPSHOT permits both to commit. A run at this level
      * without such a pair shows that the workload cannot detect the anomaly, so it fails.
      */
-    WRITE_SKEW(
-            "two transactions read a pair, and each writes one key of it; must occur under SNAPSHOT, never under SERIALIZABLE"),
+    WRITE_SKEW,
     /** Inserts into sets, and reads of whole sets. */
-    SETS("inserts and reads of whole sets; acknowledged elements must remain"),
+    SETS,
     /** Increments and reads of counters. */
-    MONOTONIC_READS("counters that only grow; no read may return less than an earlier one"),
+    MONOTONIC_READS,
     /**
      * Counters in groups. A transaction increments the first counter, or all, or one that it has found to be below its
      * predecessor. One query reads a whole group.
      */
-    CAUSAL_READS("counters follow one another; no query may return a counter above its predecessor"),
+    CAUSAL_READS,
     /** Several clients insert the same value into a unique column at the same time. */
-    UNIQUE_KEYS("several clients insert the same unique value; only one may succeed"),
+    UNIQUE_KEYS,
     /** Children are inserted while their parents are deleted. */
-    FOREIGN_KEYS("children are inserted while their parents are deleted; no child may lose its parent");
-
-    private final String sentence;
-
-    WorkloadKind(String sentence) {
-        this.sentence = sentence;
-    }
+    FOREIGN_KEYS;
 
     /** The name in files and on the command line. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    /** What the workload does and what must hold, for the help of the command. */
-    public String sentence() {
-        return sentence;
     }
 }

@@ -22,9 +22,7 @@ import org.flotilladb.tools.simulation.workload.SessionReads;
  * interval the copy must equal a snapshot at its end. The snapshot is read afterwards, so it cannot settle the interval.
  */
 final class ChangeFollower {
-    private static final long MS = 1_000_000L;
     private static final int PAGE_ROWS = 200;
-    private static final int PAGE_BYTES = 1 << 20;
     private static final String START = "b";
     private static final String MIDDLE = WorkloadKeys.branch(WorkloadKeys.BRANCHES / 2);
     private static final String END = "c";
@@ -38,8 +36,6 @@ final class ChangeFollower {
     /** A copy that is kept until the safe point has passed it, or null. */
     private Copy earlier;
 
-    private boolean stopped;
-
     private record Copy(long timestamp, TreeMap<String, String> rows) {}
 
     ChangeFollower(SimWorld world, RandomSource random) {
@@ -49,20 +45,12 @@ final class ChangeFollower {
 
     /** A step does not wait for the one before it, whose client may have died. */
     void start() {
-        world.time().schedule((20 + random.nextInt(250)) * MS, () -> {
-            SimClient client =
-                    world.clients().get(random.nextInt(world.clients().size()));
-            if (!stopped && client.up() && client.client().placement().clusterVersion() >= ClusterVersion.HISTORY) {
+        world.whileWorking(world.time()::schedule, () -> 20 + random.nextInt(250), () -> {
+            SimClient client = random.pick(world.clients());
+            if (client.up() && client.client().placement().clusterVersion() >= ClusterVersion.HISTORY) {
                 client.node().run(() -> step(client.client(), random.nextInt(6) == 0 ? earlier : copy));
             }
-            if (!stopped) {
-                start();
-            }
         });
-    }
-
-    void stop() {
-        stopped = true;
     }
 
     private void step(TransactionClient client, Copy old) {
@@ -114,8 +102,7 @@ final class ChangeFollower {
     private static CompletableFuture<Copy> snapshot(TransactionClient client, long timestamp) {
         TreeMap<String, String> rows = new TreeMap<>();
         byte[] start = WorkloadKeys.bytes(START);
-        return SessionReads.scan(
-                        client.readAt(timestamp), start, WorkloadKeys.bytes(END), false, PAGE_ROWS, PAGE_BYTES, rows)
+        return SessionReads.scan(client.readAt(timestamp), start, WorkloadKeys.bytes(END), false, PAGE_ROWS, rows)
                 .thenApply(done -> new Copy(timestamp, rows));
     }
 

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
@@ -25,7 +24,6 @@ import org.flotilladb.tools.simulation.workload.SessionReads;
 final class DroppedTables {
     private static final long MS = 1_000_000L;
     private static final int PAGE_ROWS = 5;
-    private static final int PAGE_BYTES = 1 << 20;
 
     private final SimWorld world;
     private final RandomSource random;
@@ -33,7 +31,6 @@ final class DroppedTables {
     private final List<Table> dropped = new ArrayList<>();
 
     private int made;
-    private boolean stopped;
 
     /** The rows {@code a0001/00} and so on, in the range from {@code a0001/} to {@code a00010}. */
     private record Table(int number, int rows) {
@@ -57,20 +54,15 @@ final class DroppedTables {
 
     void start() {
         world.time().schedule((100 + random.nextInt(500)) * MS, () -> {
-            SimClient client =
-                    world.clients().get(random.nextInt(world.clients().size()));
-            if (!stopped && client.up()) {
+            SimClient client = random.pick(world.clients());
+            if (world.isWorking() && client.up()) {
                 client.node()
                         .run(() -> live(client.client(), client.node(), new Table(++made, 4 + random.nextInt(12))));
             }
-            if (!stopped) {
+            if (world.isWorking()) {
                 start();
             }
         });
-    }
-
-    void stop() {
-        stopped = true;
     }
 
     /**
@@ -88,7 +80,7 @@ final class DroppedTables {
                 .thenCompose(done -> splits
                         ? client.split(table.row(table.rows / 2)).handle((split, failure) -> null)
                         : CompletableFuture.completedFuture(null))
-                .thenCompose(done -> pause(node, lastsNs))
+                .thenCompose(done -> node.sleep(lastsNs))
                 .thenCompose(done -> look(client, table))
                 .thenCompose(readTs -> {
                     Transaction drop = client.begin(false);
@@ -100,12 +92,6 @@ final class DroppedTables {
                     });
                 })
                 .exceptionally(failure -> null);
-    }
-
-    private static CompletableFuture<Void> pause(SimNode node, long ns) {
-        CompletableFuture<Void> over = new CompletableFuture<>();
-        node.schedule(ns, () -> over.complete(null));
-        return over;
     }
 
     /** Reads the table and returns the timestamp of the read. */
@@ -133,13 +119,12 @@ final class DroppedTables {
     }
 
     static boolean isTooOld(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ClientException known && known.kind() == FailureKind.TOO_OLD;
+        return ClientException.of(failure).kind() == FailureKind.TOO_OLD;
     }
 
     private CompletableFuture<Integer> rows(Transaction reader, Table table) {
         TreeMap<String, String> rows = new TreeMap<>();
-        return SessionReads.scan(reader, table.row(0), table.end(), false, PAGE_ROWS, PAGE_BYTES, rows)
+        return SessionReads.scan(reader, table.row(0), table.end(), false, PAGE_ROWS, rows)
                 .thenApply(done -> rows.size());
     }
 

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.TreeSet;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
-import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.simulated.SimNode;
@@ -25,7 +24,6 @@ final class FaultDriver {
     private final List<FaultKind> kinds;
     private SimServer voter;
     private long duelUntilNs;
-    private boolean stopped;
 
     FaultDriver(SimWorld world, RandomSource random, TreeSet<FaultKind> kinds) {
         this.world = world;
@@ -67,29 +65,25 @@ final class FaultDriver {
         }
     }
 
-    void stop() {
-        stopped = true;
-    }
-
     private void later(long ms, Runnable what) {
         world.time().schedule(ms * MS, () -> {
-            if (!stopped) {
+            if (world.isWorking()) {
                 what.run();
             }
         });
     }
 
     private void next() {
-        make(kinds.get(random.nextInt(kinds.size())));
+        make(random.pick(kinds));
         later(200 + random.nextInt(1800), this::next);
     }
 
     private SimServer server() {
-        return world.servers().get(random.nextInt(world.servers().size()));
+        return random.pick(world.servers());
     }
 
     private SimClient client() {
-        return world.clients().get(random.nextInt(world.clients().size()));
+        return random.pick(world.clients());
     }
 
     private void count(String what) {
@@ -202,16 +196,12 @@ final class FaultDriver {
         if (intact.isEmpty()) {
             return;
         }
-        Region region = intact.get(random.nextInt(intact.size())).region();
+        Region region = random.pick(intact).region();
         Family family = random.nextInt(3) == 0 ? Family.ROLLBACK : Family.WRITE;
         List<byte[]> rows = new ArrayList<>();
         byte[] lower = MvccKeys.lowerBound(region.getStart().toByteArray());
         byte[] upper = MvccKeys.upperBound(region.getEnd().toByteArray());
-        try (KvCursor cursor = server.data().written().cursor(family, lower, upper)) {
-            for (boolean more = cursor.seek(lower); more; more = cursor.next()) {
-                rows.add(cursor.key());
-            }
-        }
+        server.data().written().forEach(family, lower, upper, cursor -> rows.add(cursor.key()));
         if (!rows.isEmpty()) {
             count("rows damaged");
             int first = random.nextInt(rows.size());
@@ -248,7 +238,10 @@ final class FaultDriver {
         cutForAWhile(rivals.get(1).address(), rivals.get(0).address(), forMs);
         world.invariants().watch((node, group) -> {
             SimServer winner = world.servers().get(node - 1);
-            if (stopped || winner == voter || world.time().nowNs() >= duelUntilNs || random.nextInt(3) == 0) {
+            if (!world.isWorking()
+                    || winner == voter
+                    || world.time().nowNs() >= duelUntilNs
+                    || random.nextInt(3) == 0) {
                 return;
             }
             long awayMs = 500 + random.nextInt(1500);
@@ -283,17 +276,11 @@ final class FaultDriver {
 
     /** The node with the leader of a group, or of any Region if {@code group} is -1. */
     private SimServer leaderOf(long group) {
-        for (SimServer server : world.servers()) {
-            if (server.up()) {
-                for (PeerView peer : server.peers()) {
-                    boolean wanted = group < 0 ? peer.region() != null : peer.groupId() == group;
-                    if (wanted && peer.leads() && (group >= 0 || random.nextInt(2) == 0)) {
-                        return server;
-                    }
-                }
-            }
-        }
-        return null;
+        SimReplica leader = SimReplica.first(
+                world,
+                peer -> peer.leads()
+                        && (group < 0 ? peer.region() != null && random.nextInt(2) == 0 : peer.groupId() == group));
+        return leader == null ? null : leader.server();
     }
 
     /** @param way 0: both directions, 1: only messages to the server, 2: only messages from the server */

@@ -4,19 +4,18 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
-import org.flotilladb.region.simulated.SimNetwork;
 import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.WriteRecord;
-import org.flotilladb.tools.simulation.check.ClusterInvariants;
 import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle;
@@ -34,9 +33,6 @@ final class FinalChecks {
 
     private final SimWorld world;
     private final SimTime time;
-    private final SimNetwork network;
-    private final ClusterInvariants invariants;
-    private final PlacementRecords placementRecords;
     private final SimHistory history;
     private final DeadlockOracle lockJudge;
     private final List<SimServer> servers;
@@ -47,9 +43,6 @@ final class FinalChecks {
     FinalChecks(SimWorld world, DroppedTables tables) {
         this.world = world;
         this.time = world.time();
-        this.network = world.network();
-        this.invariants = world.invariants();
-        this.placementRecords = world.placementRecords();
         this.history = world.history();
         this.lockJudge = world.lockJudge();
         this.servers = world.servers();
@@ -58,7 +51,7 @@ final class FinalChecks {
     }
 
     void run() {
-        network.heal();
+        world.network().heal();
         for (SimServer server : servers) {
             server.full(false, false);
             server.logs().failAtWrite(-1);
@@ -108,9 +101,9 @@ final class FinalChecks {
             world.await("the last snapshot", CALM_LIMIT_MS, client.session().audit(client.host() != null));
         }
         world.endComparisons();
-        servers.forEach(SimServer::countChecks);
+
         servers.forEach(SimServer::compare);
-        servers.forEach(SimServer::countHibernations);
+
         TreeMap<Long, Long> commitTs = commitTimestamps();
         history.checkAudits(commitTs);
         history.checkTimestamps(commitTs);
@@ -168,14 +161,10 @@ final class FinalChecks {
         while (true) {
             world.runUntil(time.nowNs() + 500 * MS, () -> false);
             TreeMap<String, byte[]> locked = new TreeMap<>();
-            for (SimServer server : servers) {
-                try (KvCursor cursor = server.data().written().cursor(KvStore.Family.LOCK, new byte[0], null)) {
-                    for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                        byte[] key = MvccKeys.userKey(cursor.key());
-                        locked.put(WorkloadKeys.text(key), key);
-                    }
-                }
-            }
+            forEachEntry(KvStore.Family.LOCK, cursor -> {
+                byte[] key = MvccKeys.userKey(cursor.key());
+                locked.put(WorkloadKeys.text(key), key);
+            });
             if (locked.isEmpty()) {
                 return;
             }
@@ -208,7 +197,7 @@ final class FinalChecks {
         long present = 0;
         for (SimServer server : servers) {
             for (PeerView peer : server.peers()) {
-                Region region = invariants.records().newest(peer.groupId());
+                Region region = world.invariants().records().newest(peer.groupId());
                 if (region != null) {
                     present++;
                     boolean member = region.getPeersList().stream()
@@ -227,42 +216,38 @@ final class FinalChecks {
                 }
             }
         }
-        return placementRecords.isCaughtUp(servers)
+        return world.placementRecords().isCaughtUp(servers)
                 && present
-                        == invariants.records().newest().stream()
+                        == world.invariants().records().newest().stream()
                                 .mapToLong(Region::getPeersCount)
                                 .sum();
     }
 
     private TreeSet<String> writtenKeys() {
         TreeSet<String> keys = new TreeSet<>();
-        for (SimServer server : servers) {
-            try (KvCursor cursor = server.data().written().cursor(KvStore.Family.WRITE, new byte[0], null)) {
-                for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                    // To resolve the lock of a dead client, these checks lock its key themselves.
-                    if (!WriteRecord.isLock(cursor.value())) {
-                        keys.add(WorkloadKeys.text(MvccKeys.userKey(cursor.key())));
-                    }
-                }
+        forEachEntry(KvStore.Family.WRITE, cursor -> {
+            // To resolve the lock of a dead client, these checks lock its key themselves.
+            if (!WriteRecord.isLock(cursor.value())) {
+                keys.add(WorkloadKeys.text(MvccKeys.userKey(cursor.key())));
             }
-        }
+        });
         return keys;
     }
 
     /** The commit timestamp of each transaction, from the oldest version of its history row. */
     private TreeMap<Long, Long> commitTimestamps() {
         TreeMap<Long, Long> result = new TreeMap<>();
-        for (SimServer server : servers) {
-            try (KvCursor cursor = server.data().written().cursor(KvStore.Family.WRITE, new byte[0], null)) {
-                for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                    String key = WorkloadKeys.text(MvccKeys.userKey(cursor.key()));
-                    boolean put = !WriteRecord.isDelete(cursor.value()) && !WriteRecord.isLock(cursor.value());
-                    if (put && WorkloadKeys.kind(key) == 'h') {
-                        result.merge(Long.parseLong(key.substring(5)), MvccKeys.commitTs(cursor.key()), Math::min);
-                    }
-                }
+        forEachEntry(KvStore.Family.WRITE, cursor -> {
+            String key = WorkloadKeys.text(MvccKeys.userKey(cursor.key()));
+            boolean put = !WriteRecord.isDelete(cursor.value()) && !WriteRecord.isLock(cursor.value());
+            if (put && WorkloadKeys.kind(key) == 'h') {
+                result.merge(Long.parseLong(key.substring(5)), MvccKeys.commitTs(cursor.key()), Math::min);
             }
-        }
+        });
         return result;
+    }
+
+    private void forEachEntry(KvStore.Family family, Consumer<KvCursor> visitor) {
+        servers.forEach(server -> server.data().written().forEach(family, new byte[0], null, visitor));
     }
 }

@@ -4,14 +4,10 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse.State;
-import org.flotilladb.proto.Context;
-import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.simulated.SimNode;
-import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.SimHistory.Op;
 
@@ -24,18 +20,16 @@ final class LateStatusChecks {
 
     private final SimWorld world;
     private final RandomSource random;
-    private final SimNode node;
-    private final MessageTransport transport;
+    private final SimOperator operator;
 
     LateStatusChecks(SimWorld world, RandomSource random) {
         this.world = world;
         this.random = random;
-        this.node = world.newProcess("late asker", random.fork("life"));
-        this.transport = world.network().transport("late asker", node);
+        this.operator = new SimOperator(world, "late asker", random);
     }
 
     void start() {
-        node.schedule((50 + random.nextInt(400)) * MS, () -> {
+        operator.node.schedule((50 + random.nextInt(400)) * MS, () -> {
             ask();
             start();
         });
@@ -43,49 +37,25 @@ final class LateStatusChecks {
 
     private void ask() {
         List<Op> committed = world.history().acknowledged();
-        Op op = committed.isEmpty() ? null : committed.get(random.nextInt(committed.size()));
+        Op op = committed.isEmpty() ? null : random.pick(committed);
         if (op == null || op.deltas.isEmpty()) {
             return;
         }
         // Any key that the transaction has written has its outcome, like the primary.
         byte[] key = WorkloadKeys.bytes(op.deltas.firstKey());
-        for (SimServer server : world.servers()) {
-            for (PeerView peer : server.up() ? server.peers() : List.<PeerView>of()) {
-                if (peer.serves() && peer.region() != null && WorkloadKeys.isWithin(key, peer.region())) {
-                    send(server, peer, key, op);
-                    return;
-                }
-            }
+        SimReplica leader = SimReplica.first(
+                world, peer -> peer.serves() && peer.region() != null && RegionData.contains(peer.region(), key));
+        if (leader == null) {
+            return;
         }
-    }
-
-    private void send(SimServer server, PeerView leader, byte[] key, Op op) {
-        RegionRequest request = RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(leader.region().getId())
-                        .setPeerId(leader.peerId())
-                        .setEpoch(leader.region().getEpoch()))
+        RegionRequest request = leader.request()
                 .setCheckStatus(CheckStatusRequest.newBuilder()
                         .setPrimary(ByteString.copyFrom(key))
                         .setStartTs(op.startTs)
                         .setCurrentTs(op.startTs)
                         .setRollbackIfMissing(true))
                 .build();
-        transport.request(
-                server.address(),
-                Envelope.newBuilder().setRegionRequest(request).build(),
-                500,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        handleResponse(response.getRegionResponse(), op);
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        // Later requests will succeed.
-                    }
-                });
+        operator.send(leader.server(), request, response -> handleResponse(response, op));
     }
 
     private void handleResponse(RegionResponse response, Op op) {

@@ -4,15 +4,12 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.flotilladb.proto.AllocateIdsRequest;
 import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.SetSettingsRequest;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.simulated.SimNode;
-import org.flotilladb.region.store.common.PeerView;
 
 /**
  * Sends requests to the leader of the Placement Driver. It sets short timeouts that suit a short run, and allocates the
@@ -23,15 +20,13 @@ final class PlacementDirective {
     private static final long MS = 1_000_000L;
 
     private final SimWorld world;
-    private final SimNode node;
-    private final MessageTransport transport;
+    final SimOperator operator;
     private final PlacementSettings wanted;
     private boolean settled;
 
     PlacementDirective(SimWorld world, RandomSource random) {
         this.world = world;
-        this.node = world.newProcess("director", random.fork("life"));
-        this.transport = world.network().transport("director", node);
+        this.operator = new SimOperator(world, "director", random);
         PlacementSettings.Builder settings = PlacementSettings.newBuilder()
                 .setSilentAfterMs(500 + random.nextInt(1500))
                 .setGoneAfterMs(2500 + random.nextInt(4000))
@@ -47,7 +42,7 @@ final class PlacementDirective {
         PlacementRequest.Builder request = PlacementRequest.newBuilder()
                 .setSetSettings(SetSettingsRequest.newBuilder().setSettings(wanted));
         ask(request, response -> settled |= response.hasSetSettings());
-        node.schedule(500 * MS, () -> {
+        operator.node.schedule(500 * MS, () -> {
             if (!settled) {
                 start();
             }
@@ -66,44 +61,14 @@ final class PlacementDirective {
                 });
     }
 
-    /** Schedules a task in this process. */
-    void later(long ms, Runnable what) {
-        node.schedule(ms * MS, what);
-    }
-
     /** Sends a request to the present leader of the Placement Driver, if there is one. */
     void ask(PlacementRequest.Builder request, Consumer<PlacementResponse> handler) {
-        SimServer leader = leader();
-        if (leader == null) {
-            return;
+        SimReplica leader = SimReplica.first(world, peer -> peer.groupId() == PlacementGroup.GROUP_ID && peer.leads());
+        if (leader != null) {
+            operator.send(
+                    leader.server(),
+                    Envelope.newBuilder().setPlacementRequest(request),
+                    response -> handler.accept(response.getPlacementResponse()));
         }
-        transport.request(
-                leader.address(),
-                Envelope.newBuilder().setPlacementRequest(request).build(),
-                500,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        handler.accept(response.getPlacementResponse());
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        // The request may have been executed.
-                    }
-                });
-    }
-
-    private SimServer leader() {
-        for (SimServer server : world.servers()) {
-            if (server.up()) {
-                for (PeerView peer : server.peers()) {
-                    if (peer.groupId() == PlacementGroup.GROUP_ID && peer.leads()) {
-                        return server;
-                    }
-                }
-            }
-        }
-        return null;
     }
 }

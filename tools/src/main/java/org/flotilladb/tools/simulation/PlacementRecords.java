@@ -6,7 +6,7 @@ import java.util.TreeSet;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
-import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.PeerView;
@@ -71,7 +71,7 @@ final class PlacementRecords {
         int found = 0;
         for (SimServer server : servers) {
             if (peer(server.store().peers()) != null) {
-                Peer member = GroupMembership.onStore(newest, server.storeId());
+                Peer member = RegionPeers.onStore(newest, server.storeId());
                 boolean settled = member != null
                         && member.getRole().getNumber() <= PeerRole.LEARNER_VALUE
                         && server.store().placementMembers().equals(newest);

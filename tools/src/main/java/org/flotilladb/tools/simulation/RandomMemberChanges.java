@@ -1,13 +1,10 @@
 package org.flotilladb.tools.simulation;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.proto.ChangeMembersRequest;
 import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.Peer;
-import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
-import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.Region;
@@ -23,7 +20,6 @@ final class RandomMemberChanges {
     private final SimWorld world;
     private final PlacementDirective director;
     private final RandomSource random;
-    private boolean stopped;
 
     RandomMemberChanges(SimWorld world, PlacementDirective director, RandomSource random) {
         this.world = world;
@@ -32,18 +28,12 @@ final class RandomMemberChanges {
     }
 
     void start() {
-        director.later(100 + random.nextInt(1400), () -> {
-            if (!stopped) {
-                director.ask(
-                        PlacementRequest.newBuilder().setClusterInfo(ClusterInfoRequest.getDefaultInstance()),
-                        this::move);
-                start();
-            }
-        });
-    }
-
-    void stop() {
-        stopped = true;
+        PlacementRequest.Builder info =
+                PlacementRequest.newBuilder().setClusterInfo(ClusterInfoRequest.getDefaultInstance());
+        world.whileWorking(
+                director.operator.node::schedule,
+                () -> 100 + random.nextInt(1400),
+                () -> director.ask(info, this::move));
     }
 
     private void move(PlacementResponse info) {
@@ -66,60 +56,25 @@ final class RandomMemberChanges {
     }
 
     private void choose(Region members, ChangeMembersRequest.Builder request) {
-        List<Peer> voters = new ArrayList<>();
-        List<Peer> learners = new ArrayList<>();
-        for (Peer peer : members.getPeersList()) {
-            (peer.getRole() == PeerRole.LEARNER ? learners : voters).add(peer);
-        }
+        MemberDraws draws = new MemberDraws(world, random, members);
+        List<Peer> voters = draws.voters;
+        List<Peer> learners = draws.learners;
         switch (random.nextInt(6)) {
-            case 0, 1 -> addLearner(members, request);
+            case 0, 1 -> request.addAllChanges(draws.addLearner(() -> 0));
             case 2 -> {
                 if (!learners.isEmpty() && voters.size() < MAX_VOTERS) {
-                    request.addChanges(change(PeerChangeKind.PROMOTE, any(learners)));
+                    request.addChanges(draws.promote());
                 }
             }
-            case 3 -> {
-                // Replaces a voter with a learner in one step.
-                if (!learners.isEmpty()) {
-                    request.addChanges(change(PeerChangeKind.PROMOTE, any(learners)))
-                            .addChanges(change(
-                                    random.nextInt(3) == 0 ? PeerChangeKind.ADD_LEARNER : PeerChangeKind.REMOVE,
-                                    any(voters)));
-                }
-            }
+            case 3 -> request.addAllChanges(draws.replaceVoter());
             case 4 -> {
                 if (!learners.isEmpty() && random.nextInt(2) == 0) {
-                    request.addChanges(change(PeerChangeKind.REMOVE, any(learners)));
+                    request.addChanges(draws.change(PeerChangeKind.REMOVE, learners));
                 } else if (voters.size() > 1) {
-                    request.addChanges(change(PeerChangeKind.REMOVE, any(voters)));
+                    request.addChanges(draws.change(PeerChangeKind.REMOVE, voters));
                 }
             }
-            default -> request.setTransferTo(any(voters).getId());
+            default -> request.setTransferTo(random.pick(voters).getId());
         }
-    }
-
-    private void addLearner(Region members, ChangeMembersRequest.Builder request) {
-        List<Long> free = new ArrayList<>();
-        for (SimServer server : world.servers()) {
-            boolean taken = members.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == server.storeId());
-            if (!taken && server.storeId() != 0) {
-                free.add(server.storeId());
-            }
-        }
-        if (!free.isEmpty()) {
-            request.addChanges(change(
-                    PeerChangeKind.ADD_LEARNER,
-                    Peer.newBuilder()
-                            .setStoreId(free.get(random.nextInt(free.size())))
-                            .build()));
-        }
-    }
-
-    private Peer any(List<Peer> peers) {
-        return peers.get(random.nextInt(peers.size()));
-    }
-
-    private static PeerChange.Builder change(PeerChangeKind kind, Peer peer) {
-        return PeerChange.newBuilder().setKind(kind).setPeer(peer);
     }
 }

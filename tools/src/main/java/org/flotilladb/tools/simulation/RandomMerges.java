@@ -3,18 +3,13 @@ package org.flotilladb.tools.simulation;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.proto.Context;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MergeRegionRequest;
-import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PrepareMergeRequest;
 import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.simulated.SimNode;
-import org.flotilladb.region.store.common.PeerView;
 
 /**
  * Requests merges of adjacent Regions at random, as the operators of the Placement Driver do. Some requests are
@@ -26,11 +21,9 @@ final class RandomMerges {
 
     private final SimWorld world;
     private final RandomSource random;
-    private final SimNode node;
-    private final MessageTransport transport;
+    private final SimOperator operator;
     private final List<RegionRequest> old = new ArrayList<>();
     private final PlacementDirective director;
-    private boolean stopped;
 
     /**
      * @param director if not null, some merges are requested from the Placement Driver, which first moves the peers of
@@ -40,21 +33,11 @@ final class RandomMerges {
         this.director = director;
         this.world = world;
         this.random = random;
-        this.node = world.newProcess("merger", random.fork("life"));
-        this.transport = world.network().transport("merger", node);
+        this.operator = new SimOperator(world, "merger", random);
     }
 
     void start() {
-        node.schedule((100 + random.nextInt(1500)) * MS, () -> {
-            if (!stopped) {
-                merge();
-                start();
-            }
-        });
-    }
-
-    void stop() {
-        stopped = true;
+        world.whileWorking(operator.node::schedule, () -> 100 + random.nextInt(1500), this::merge);
     }
 
     private void merge() {
@@ -63,9 +46,10 @@ final class RandomMerges {
             return;
         }
         boolean again = !old.isEmpty() && random.nextInt(10) == 0;
-        RegionRequest request = again ? old.get(random.nextInt(old.size())) : newRequest();
-        SimServer leader =
-                request == null ? null : leaderOf(request.getContext().getRegionId());
+        RegionRequest request = again ? random.pick(old) : newRequest();
+        SimReplica leader = request == null
+                ? null
+                : SimReplica.leader(world, request.getContext().getRegionId());
         if (leader == null) {
             return;
         }
@@ -77,18 +61,18 @@ final class RandomMerges {
         }
         send(leader, request);
         if (random.nextInt(4) == 0) {
-            node.schedule((1 + random.nextInt(40)) * MS, () -> keepAway(request));
+            operator.node.schedule((1 + random.nextInt(40)) * MS, () -> keepAway(request));
         }
         if (random.nextInt(3) == 0) {
             // Rejects the merge while its commit may be in progress.
-            node.schedule((1 + random.nextInt(60)) * MS, () -> refuse(request));
+            operator.node.schedule((1 + random.nextInt(60)) * MS, () -> refuse(request));
         }
     }
 
     private void mergeByPlacement() {
         List<Region> regions = new ArrayList<>(world.invariants().records().newest());
         if (regions.size() > 1) {
-            Region source = regions.get(random.nextInt(regions.size()));
+            Region source = random.pick(regions);
             director.ask(
                     PlacementRequest.newBuilder()
                             .setMergeRegion(MergeRegionRequest.newBuilder()
@@ -108,8 +92,10 @@ final class RandomMerges {
         if (!world.hasPartitions() || source == null || !source.hasMerging()) {
             return;
         }
-        SimServer server = world.servers().get(random.nextInt(world.servers().size()));
-        if (server.up() && server != leaderOf(source.getMerging().getTarget().getId())) {
+        SimServer server = random.pick(world.servers());
+        SimReplica leader =
+                SimReplica.leader(world, source.getMerging().getTarget().getId());
+        if (server.up() && (leader == null || server != leader.server())) {
             world.faults().add("cut off from a merge");
             long forNs = (500 + random.nextInt(4000)) * MS;
             for (SimServer other : world.servers()) {
@@ -127,36 +113,18 @@ final class RandomMerges {
             return;
         }
         Region target = source.getMerging().getTarget();
-        SimServer leader = leaderOf(target.getId());
+        SimReplica leader = SimReplica.leader(world, target.getId());
         if (leader != null) {
-            send(
-                    leader,
-                    RegionRequest.newBuilder()
-                            .setContext(Context.newBuilder()
-                                    .setRegionId(target.getId())
-                                    .setPeerId(view(leader, target.getId()).peerId())
-                                    .setEpoch(target.getEpoch()))
-                            .setRefuseMerge(RefuseMergeRequest.newBuilder().setSource(source))
-                            .build());
+            RegionRequest.Builder request = leader.request()
+                    .setRefuseMerge(RefuseMergeRequest.newBuilder().setSource(source));
+            request.getContextBuilder().setEpoch(target.getEpoch());
+            send(leader, request.build());
         }
     }
 
-    private void send(SimServer to, RegionRequest request) {
-        transport.request(
-                to.address(),
-                Envelope.newBuilder().setRegionRequest(request).build(),
-                500,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        // The records of the Regions show the result.
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        // The request may have been executed.
-                    }
-                });
+    /** The records of the Regions show the result. */
+    private void send(SimReplica to, RegionRequest request) {
+        operator.send(to.server(), request, response -> {});
     }
 
     /** A merge of a random Region into an adjacent one. Returns null if there is no such Region or no leader. */
@@ -165,19 +133,14 @@ final class RandomMerges {
         if (regions.size() < 2) {
             return null;
         }
-        Region source = regions.get(random.nextInt(regions.size()));
+        Region source = random.pick(regions);
         boolean toTheRight = random.nextInt(2) == 0;
         Region target = adjacent(regions, source, toTheRight);
-        SimServer server = leaderOf(source.getId());
-        if (target == null || server == null) {
+        SimReplica leader = SimReplica.leader(world, source.getId());
+        if (target == null || leader == null) {
             return null;
         }
-        PeerView leader = view(server, source.getId());
-        return RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(source.getId())
-                        .setPeerId(leader.peerId())
-                        .setEpoch(leader.region().getEpoch()))
+        return leader.request()
                 .setPrepareMerge(PrepareMergeRequest.newBuilder().setTargetRegionId(target.getId()))
                 .build();
     }
@@ -188,25 +151,6 @@ final class RandomMerges {
             ByteString its = right ? each.getStart() : each.getEnd();
             if (!boundary.isEmpty() && its.equals(boundary)) {
                 return each;
-            }
-        }
-        return null;
-    }
-
-    private SimServer leaderOf(long regionId) {
-        for (SimServer server : world.servers()) {
-            PeerView view = server.up() ? view(server, regionId) : null;
-            if (view != null && view.serves()) {
-                return server;
-            }
-        }
-        return null;
-    }
-
-    private static PeerView view(SimServer server, long regionId) {
-        for (PeerView peer : server.peers()) {
-            if (peer.groupId() == regionId) {
-                return peer;
             }
         }
         return null;

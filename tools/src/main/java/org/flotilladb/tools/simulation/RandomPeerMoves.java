@@ -2,20 +2,16 @@ package org.flotilladb.tools.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.flotilladb.proto.ChangePeersRequest;
-import org.flotilladb.proto.Context;
-import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
-import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.TransferLeaderRequest;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.tools.simulation.check.SimulationFailure;
 
@@ -30,8 +26,7 @@ final class RandomPeerMoves {
 
     private final SimWorld world;
     private final RandomSource random;
-    private final SimNode node;
-    private final MessageTransport transport;
+    private final SimOperator operator;
     private final List<RegionRequest> old = new ArrayList<>();
     private final PlacementDirective director;
     /**
@@ -39,8 +34,6 @@ final class RandomPeerMoves {
      * every Store.
      */
     private long nextPeerId = 1_000_000;
-
-    private boolean stopped;
 
     /** A request and the node that receives it. */
     private record Plan(SimServer to, RegionRequest request) {}
@@ -50,29 +43,20 @@ final class RandomPeerMoves {
         this.world = world;
         this.director = director;
         this.random = random;
-        this.node = world.newProcess("mover", random.fork("life"));
-        this.transport = world.network().transport("mover", node);
+        this.operator = new SimOperator(world, "mover", random);
     }
 
+    /** After the work, only quarantined peers are removed. */
     void start() {
-        later();
-    }
-
-    /** After this, only quarantined peers are removed. */
-    void stop() {
-        stopped = true;
-    }
-
-    private void later() {
-        node.schedule((50 + random.nextInt(700)) * MS, () -> {
+        operator.node.schedule((50 + random.nextInt(700)) * MS, () -> {
             move();
-            later();
+            start();
         });
     }
 
     private void move() {
-        Plan plan = stopped || random.nextInt(3) == 0 ? replacement() : null;
-        if (plan == null && !stopped) {
+        Plan plan = !world.isWorking() || random.nextInt(3) == 0 ? replacement() : null;
+        if (plan == null && world.isWorking()) {
             plan = random.nextInt(10) == 0 ? again() : plan();
         }
         if (plan != null) {
@@ -111,21 +95,7 @@ final class RandomPeerMoves {
                 old.remove(0);
             }
         }
-        transport.request(
-                plan.to.address(),
-                Envelope.newBuilder().setRegionRequest(plan.request).build(),
-                500,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        handleResponse(plan.request, response.getRegionResponse());
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        // The request may have been executed.
-                    }
-                });
+        operator.send(plan.to, plan.request, response -> handleResponse(plan.request, response));
     }
 
     private void handleResponse(RegionRequest request, RegionResponse response) {
@@ -147,43 +117,37 @@ final class RandomPeerMoves {
         if (old.isEmpty()) {
             return null;
         }
-        RegionRequest request = old.get(random.nextInt(old.size()));
-        for (SimServer server : world.servers()) {
-            PeerView leader = leader(server, request.getContext().getRegionId());
-            if (leader != null) {
-                world.faults().add("old membership change repeated");
-                return new Plan(server, request);
-            }
+        RegionRequest request = random.pick(old);
+        SimReplica leader = SimReplica.leader(world, request.getContext().getRegionId());
+        if (leader == null) {
+            return null;
         }
-        return null;
-    }
-
-    private static PeerView leader(SimServer server, long regionId) {
-        if (server.up()) {
-            for (PeerView peer : server.peers()) {
-                if (peer.groupId() == regionId && peer.serves()) {
-                    return peer;
-                }
-            }
-        }
-        return null;
+        world.faults().add("old membership change repeated");
+        return new Plan(leader.server(), request);
     }
 
     /** Removes a peer that its leader knows to be quarantined. Returns null if there is none. */
     private Plan replacement() {
-        for (SimServer server : world.servers()) {
-            for (PeerView peer : server.up() ? server.peers() : List.<PeerView>of()) {
-                for (Peer member :
-                        peer.region() == null ? List.<Peer>of() : peer.region().getPeersList()) {
-                    if (peer.serves() && peer.corruptPeers().contains(member.getId())) {
-                        ChangePeersRequest.Builder changes =
-                                ChangePeersRequest.newBuilder().addChanges(change(PeerChangeKind.REMOVE, member));
-                        return new Plan(server, to(peer).setChangePeers(changes).build());
-                    }
-                }
-            }
+        SimReplica leader = SimReplica.first(
+                world,
+                peer -> peer.serves()
+                        && peer.region() != null
+                        && quarantined(peer).isPresent());
+        if (leader == null) {
+            return null;
         }
-        return null;
+        ChangePeersRequest.Builder changes = ChangePeersRequest.newBuilder();
+        changes.addChangesBuilder()
+                .setKind(PeerChangeKind.REMOVE)
+                .setPeer(quarantined(leader.peer()).orElseThrow());
+        return new Plan(
+                leader.server(), leader.request().setChangePeers(changes).build());
+    }
+
+    private static Optional<Peer> quarantined(PeerView leader) {
+        return leader.region().getPeersList().stream()
+                .filter(member -> leader.corruptPeers().contains(member.getId()))
+                .findFirst();
     }
 
     private Plan plan() {
@@ -191,70 +155,34 @@ final class RandomPeerMoves {
         if (regions.isEmpty()) {
             return null;
         }
-        Region region = regions.get(random.nextInt(regions.size()));
-        for (SimServer server : world.servers()) {
-            PeerView leader = leader(server, region.getId());
-            if (leader != null) {
-                RegionRequest request = request(leader);
-                return request == null ? null : new Plan(server, request);
-            }
-        }
-        return null;
+        SimReplica leader = SimReplica.leader(world, random.pick(regions).getId());
+        RegionRequest request = leader == null ? null : request(leader);
+        return request == null ? null : new Plan(leader.server(), request);
     }
 
-    private static RegionRequest.Builder to(PeerView leader) {
-        return RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(leader.region().getId())
-                        .setPeerId(leader.peerId())
-                        .setEpoch(leader.region().getEpoch()));
-    }
-
-    private RegionRequest request(PeerView leader) {
-        Region region = leader.region();
-        List<Peer> voters = new ArrayList<>();
-        List<Peer> learners = new ArrayList<>();
-        for (Peer peer : region.getPeersList()) {
-            (peer.getRole() == PeerRole.LEARNER ? learners : voters).add(peer);
-        }
-        voters.removeIf(peer -> peer.getId() == leader.peerId());
-        RegionRequest.Builder request = to(leader);
+    private RegionRequest request(SimReplica leader) {
+        MemberDraws draws = new MemberDraws(world, random, leader.peer().region());
+        List<Peer> voters = draws.voters;
+        voters.removeIf(peer -> peer.getId() == leader.peer().peerId());
+        RegionRequest.Builder request = leader.request();
         // A replica may be damaged, and the others must be sufficient without it.
         boolean spare = !world.damagesRows() || voters.size() >= 3;
         ChangePeersRequest.Builder changes = ChangePeersRequest.newBuilder();
         switch (random.nextInt(8)) {
-            case 0, 1 -> {
-                Peer added = newLearner(region);
-                if (added != null) {
-                    changes.addChanges(change(PeerChangeKind.ADD_LEARNER, added));
-                }
-            }
-            case 2, 3 -> {
-                if (!learners.isEmpty()) {
-                    changes.addChanges(change(PeerChangeKind.PROMOTE, any(learners)));
-                }
-            }
+            case 0, 1 -> changes.addAllChanges(draws.addLearner(() -> director == null ? nextPeerId++ : 0));
+            case 2, 3 -> changes.addAllChanges(draws.learners.isEmpty() ? List.of() : List.of(draws.promote()));
             case 4 -> {
-                if (!learners.isEmpty() && random.nextInt(2) == 0) {
-                    changes.addChanges(change(PeerChangeKind.REMOVE, any(learners)));
+                if (!draws.learners.isEmpty() && random.nextInt(2) == 0) {
+                    changes.addChanges(draws.change(PeerChangeKind.REMOVE, draws.learners));
                 } else if (voters.size() > 1 && spare) {
-                    changes.addChanges(change(
-                            random.nextInt(3) == 0 ? PeerChangeKind.ADD_LEARNER : PeerChangeKind.REMOVE, any(voters)));
+                    changes.addChanges(draws.demoteOrRemove());
                 }
             }
-            case 5, 6 -> {
-                // Replaces a voter with a learner in one step.
-                if (!learners.isEmpty() && !voters.isEmpty()) {
-                    changes.addChanges(change(PeerChangeKind.PROMOTE, any(learners)))
-                            .addChanges(change(
-                                    random.nextInt(3) == 0 ? PeerChangeKind.ADD_LEARNER : PeerChangeKind.REMOVE,
-                                    any(voters)));
-                }
-            }
+            case 5, 6 -> changes.addAllChanges(draws.replaceVoter());
             default -> {
                 if (!voters.isEmpty()) {
                     return request.setTransferLeader(TransferLeaderRequest.newBuilder()
-                                    .setPeerId(any(voters).getId()))
+                                    .setPeerId(random.pick(voters).getId()))
                             .build();
                 }
             }
@@ -262,29 +190,5 @@ final class RandomPeerMoves {
         return changes.getChangesCount() == 0
                 ? null
                 : request.setChangePeers(changes).build();
-    }
-
-    private Peer newLearner(Region region) {
-        List<Long> free = new ArrayList<>();
-        for (SimServer server : world.servers()) {
-            boolean taken = region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == server.storeId());
-            if (!taken && server.storeId() != 0) {
-                free.add(server.storeId());
-            }
-        }
-        return free.isEmpty()
-                ? null
-                : Peer.newBuilder()
-                        .setId(director == null ? nextPeerId++ : 0)
-                        .setStoreId(free.get(random.nextInt(free.size())))
-                        .build();
-    }
-
-    private Peer any(List<Peer> peers) {
-        return peers.get(random.nextInt(peers.size()));
-    }
-
-    private static PeerChange.Builder change(PeerChangeKind kind, Peer peer) {
-        return PeerChange.newBuilder().setKind(kind).setPeer(peer);
     }
 }

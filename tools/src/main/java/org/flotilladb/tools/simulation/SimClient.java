@@ -17,6 +17,7 @@ import org.flotilladb.tools.simulation.workload.SimSession;
  * inside a node, and then reads the replicas of this node.
  */
 final class SimClient {
+    private static final int SESSIONS = 3;
     private static final int LOCK_SESSIONS = 2;
 
     private final SimWorld world;
@@ -28,10 +29,7 @@ final class SimClient {
     private MutexSession mutexSession;
     private SimNode node;
     private TransactionClient client;
-    private int incarnations;
-    private long onePhase;
-    private long twoPhase;
-    private long async;
+    private final List<TransactionClient> incarnations = new ArrayList<>();
 
     /** @param host the node that embeds the client, or null */
     SimClient(SimWorld world, String name, SimServer host, RandomSource random) {
@@ -63,18 +61,13 @@ final class SimClient {
 
     /** Starts an incarnation. Its sessions start with {@link #work}. */
     void start(FailPoints failPoints) {
-        incarnations++;
-        RandomSource life = random.fork("life " + incarnations);
+        RandomSource life = random.fork("life " + (incarnations.size() + 1));
         String address = host == null ? name : host.address();
-        node = host == null ? world.newProcess(name, life) : host.node();
+        node = host == null ? world.newProcess(life) : host.node();
         if (host == null) {
             node.onPowerLoss(() -> world.clientDied(this));
         }
-        if (client != null) {
-            onePhase += client.onePhaseCommits();
-            twoPhase += client.twoPhaseCommits();
-            async += client.asyncCommits();
-        }
+
         client = new TransactionClient(
                 new ClientSettings(
                                 world.addresses(),
@@ -90,6 +83,7 @@ final class SimClient {
                         world.network().transport(address, node),
                         host == null ? null : host.store(),
                         failPoints));
+        incarnations.add(client);
         sessions.clear();
         lockSessions.clear();
         mutexSession = new MutexSession(
@@ -102,9 +96,9 @@ final class SimClient {
         for (int i = 0; i < LOCK_SESSIONS; i++) {
             lockSessions.add(new LockSession(client, node, life.fork("lock session " + i), world.lockJudge()));
         }
-        for (int i = 0; i < world.sessionsPerClient(); i++) {
+        for (int i = 0; i < SESSIONS; i++) {
             RandomSource own = life.fork("session " + i);
-            SimSession session = new SimSession(client, node, own, world.history(), world.pauseNs(), world::idleNs);
+            SimSession session = new SimSession(client, node, own, world.history(), world::idleNs);
             if (world.externalWork() != null) {
                 session.addWork(world.externalWork().ofSession(client, own.fork("guest")));
             }
@@ -156,21 +150,11 @@ final class SimClient {
     }
 
     static SimulationReport.Protocols commitsByProtocol(List<SimClient> clients) {
+        List<TransactionClient> all =
+                clients.stream().flatMap(each -> each.incarnations.stream()).toList();
         return new SimulationReport.Protocols(
-                clients.stream().mapToLong(SimClient::onePhaseCommits).sum(),
-                clients.stream().mapToLong(SimClient::twoPhaseCommits).sum(),
-                clients.stream().mapToLong(SimClient::asyncCommits).sum());
-    }
-
-    long onePhaseCommits() {
-        return onePhase + (client == null ? 0 : client.onePhaseCommits());
-    }
-
-    long asyncCommits() {
-        return async + (client == null ? 0 : client.asyncCommits());
-    }
-
-    long twoPhaseCommits() {
-        return twoPhase + (client == null ? 0 : client.twoPhaseCommits());
+                all.stream().mapToLong(TransactionClient::onePhaseCommits).sum(),
+                all.stream().mapToLong(TransactionClient::twoPhaseCommits).sum(),
+                all.stream().mapToLong(TransactionClient::asyncCommits).sum());
     }
 }

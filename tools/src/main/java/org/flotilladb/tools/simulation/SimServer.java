@@ -1,7 +1,9 @@
 package org.flotilladb.tools.simulation;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -38,6 +40,26 @@ final class SimServer {
     private static final long RESTART_AFTER_NS = 200_000_000L;
     /** A low limit, so that the free space is checked before each write. */
     private static final long RESERVE_BYTES = 2;
+    /** The counters of a Store that the report shows, with their names there. */
+    private static final Map<StoreCounter, String> EVENTS = Map.ofEntries(
+            Map.entry(StoreCounter.OLD_VERSIONS_REMOVED, "version garbage collected"),
+            Map.entry(StoreCounter.DROPPED_RANGES_REMOVED, "dropped range removed"),
+            Map.entry(StoreCounter.NEWEST_READS_AT_LEADERS, "newest versions read at a leader"),
+            Map.entry(StoreCounter.NEWEST_READS_AT_REPLICAS, "newest versions read under a replica lease"),
+            Map.entry(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS, "newest versions read in several Regions"),
+            Map.entry(StoreCounter.CLOSED_READS, "closed timestamp read at a replica"),
+            Map.entry(StoreCounter.AUTOMATIC_SPLITS, "Region split automatically"),
+            Map.entry(StoreCounter.MERGES_PREPARED, "merge prepared"),
+            Map.entry(StoreCounter.MERGES, "merge committed"),
+            Map.entry(StoreCounter.MERGES_ROLLED_BACK, "merge rolled back"),
+            Map.entry(StoreCounter.MERGES_REFUSED, "merge refused"),
+            Map.entry(StoreCounter.MERGES_PASSED, "merge skipped by a snapshot"),
+            Map.entry(StoreCounter.MERGED_FORGOTTEN, "merged Regions forgotten"),
+            Map.entry(StoreCounter.CHECKS_EQUAL, "check: replicas equal"),
+            Map.entry(StoreCounter.CHECKS_UNFINISHED, "check: unfinished"),
+            Map.entry(StoreCounter.PEERS_HIBERNATED, "peer hibernated"),
+            Map.entry(StoreCounter.PEERS_WOKEN, "hibernated peer woken"),
+            Map.entry(StoreCounter.ROUNDS_DEFERRED, "round deferred"));
 
     private final SimWorld world;
     private BiFunction<Scheduler, RandomSource, CommitSettings> commits;
@@ -56,20 +78,13 @@ final class SimServer {
 
     private ClusterInvariants.Seen seen;
     private int incarnations;
-    /** The last Store whose merges were counted. */
-    private Store counted;
 
     private long usableBytes = Long.MAX_VALUE;
-    private boolean checksCounted;
     private long identity;
+    /** What the report already has of the counters of this incarnation. */
+    private final Map<StoreCounter, Long> counted = new EnumMap<>(StoreCounter.class);
+
     private final TreeSet<Long> quarantined = new TreeSet<>();
-    private long splitsCounted;
-    private long removedCounted;
-    private long rangesCounted;
-    private long leaderReadsCounted;
-    private long replicaReadsCounted;
-    private long severalRegionsCounted;
-    private long closedReadsCounted;
 
     SimServer(
             SimWorld world,
@@ -146,9 +161,9 @@ final class SimServer {
     void start(FailPoints failPoints) {
         incarnations++;
         RandomSource life = random.fork("life " + incarnations);
-        node = world.newProcess(address, life);
+        node = world.newProcess(life);
         seen = new ClusterInvariants.Seen();
-        node.onPowerLoss(this::powerLost);
+        node.onPowerLoss(this::crashAndRestart);
         if (initialMember || ClusterRecord.read(data) != null) {
             open(life, failPoints);
         } else {
@@ -175,13 +190,7 @@ final class SimServer {
         if (!initialMember) {
             all.add(0, address);
         }
-        return StoreSettings.of(initialMember ? id : 0, all, world.groupSettings(), world.callerRuns())
-                .withLogs(world.logs())
-                .withMembers(world.memberSettings())
-                .withChecks(world.checkSettings())
-                .withSplits(world.splitSettings())
-                .withRole(world.role())
-                .withPlacement(world.placementSettings())
+        return world.storeSettings(initialMember ? id : 0, all)
                 .withDisk(() -> usableBytes, RESERVE_BYTES)
                 .withBlocks(blocks())
                 .withHighestVersion(incarnations == 1 ? firstVersion : ClusterVersion.HIGHEST)
@@ -217,19 +226,13 @@ final class SimServer {
                     known -> identify(known.getStoreId()),
                     this::stopped);
         } catch (SimCrash crash) {
-            powerLost();
+            crashAndRestart();
             return;
         } catch (StorageException e) {
             throw new SimulationFailure("the Store of node " + id + " cannot be opened: " + e, e);
         }
         store = opened;
-        checksCounted = false;
-        removedCounted = 0;
-        rangesCounted = 0;
-        leaderReadsCounted = 0;
-        replicaReadsCounted = 0;
-        severalRegionsCounted = 0;
-        closedReadsCounted = 0;
+        counted.clear();
         world.network().register(address, node, opened);
         SimNode mine = node;
         node.afterEachTask(() -> {
@@ -274,16 +277,14 @@ final class SimServer {
             // The other replicas need this one, so an administrator restores the directory.
             world.faults().add("Store stopped by a damaged row");
             repairRows();
-            crash();
-            restartLater(RESTART_AFTER_NS);
+            crashAndRestart();
             return;
         }
         if (!(cause instanceof StorageException failed) || failed.kind() != StorageException.Kind.IO) {
             deferFailure(new SimulationFailure("the Store of node " + id + " has stopped: " + cause, cause));
             return;
         }
-        crash();
-        restartLater(RESTART_AFTER_NS);
+        crashAndRestart();
     }
 
     /** Whether the node has a quarantined replica. */
@@ -308,7 +309,7 @@ final class SimServer {
             }
         } catch (SimCrash crash) {
             // The request for a lease was the last message of this node. The caller runs on another one.
-            powerLost();
+            crashAndRestart();
         } catch (StorageException e) {
             // The row is damaged, and the Store has detected it.
             world.faults().add("damaged row read");
@@ -320,81 +321,34 @@ final class SimServer {
         data.damaged().clear();
     }
 
-    private void powerLost() {
+    private void crashAndRestart() {
         crash();
         restartLater(RESTART_AFTER_NS);
     }
 
-    /** Adds the counters of this incarnation to the report: automatic splits, removed versions and reads. */
-    void countSplits() {
-        long removed = store == null ? 0 : store.counters().get(StoreCounter.OLD_VERSIONS_REMOVED);
-        world.faults().add("version garbage collected", removed - removedCounted);
-        removedCounted = removed;
-        long ranges = store == null ? 0 : store.counters().get(StoreCounter.DROPPED_RANGES_REMOVED);
-        world.faults().add("dropped range removed", ranges - rangesCounted);
-        rangesCounted = ranges;
-        long atLeaders = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_AT_LEADERS);
-        world.faults().add("newest versions read at a leader", atLeaders - leaderReadsCounted);
-        leaderReadsCounted = atLeaders;
-        long atReplicas = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_AT_REPLICAS);
-        world.faults().add("newest versions read under a replica lease", atReplicas - replicaReadsCounted);
-        replicaReadsCounted = atReplicas;
-        long ofSeveral = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS);
-        world.faults().add("newest versions read in several Regions", ofSeveral - severalRegionsCounted);
-        severalRegionsCounted = ofSeveral;
-        long closed = store == null ? 0 : store.counters().get(StoreCounter.CLOSED_READS);
-        world.faults().add("closed timestamp read at a replica", closed - closedReadsCounted);
-        closedReadsCounted = closed;
-        long splits = store == null ? 0 : store.counters().get(StoreCounter.AUTOMATIC_SPLITS);
-        for (; splitsCounted < splits; splitsCounted++) {
-            world.faults().add("Region split automatically");
-        }
-    }
-
     /** Ends this incarnation. Data that was not synced may be lost. */
     void crash() {
-        countHibernations();
+
         world.faults().add("hibernated leader crashed", hibernatedLeaders());
         node.crash();
-        countChecks();
+
         world.network().unregister(address);
         logs.crash(random);
         data.crash(random);
-        countSplits();
+        countEvents();
         world.faults().add("node crashed");
-        countMerges();
+
         world.embeddedDied(this);
     }
 
-    /** Adds the merges of an ended incarnation to the report, or those of the last one at the end of the run. */
-    void countMerges() {
-        if (store == null || store == counted) {
-            return;
-        }
-        counted = store;
-        world.faults().add("merge prepared", store.counters().get(StoreCounter.MERGES_PREPARED));
-        world.faults().add("merge committed", store.counters().get(StoreCounter.MERGES));
-        world.faults().add("merge rolled back", store.counters().get(StoreCounter.MERGES_ROLLED_BACK));
-        world.faults().add("merge refused", store.counters().get(StoreCounter.MERGES_REFUSED));
-        world.faults().add("merge skipped by a snapshot", store.counters().get(StoreCounter.MERGES_PASSED));
-        world.faults().add("merged Regions forgotten", store.counters().get(StoreCounter.MERGED_FORGOTTEN));
-    }
-
-    /** Adds the replica checks of this incarnation to the report, once. */
-    void countChecks() {
-        if (store != null && !checksCounted) {
-            checksCounted = true;
-            world.faults().add("check: replicas equal", store.counters().get(StoreCounter.CHECKS_EQUAL));
-            world.faults().add("check: unfinished", store.counters().get(StoreCounter.CHECKS_UNFINISHED));
-        }
-    }
-
-    /** Adds the hibernations of this incarnation to the report. */
-    void countHibernations() {
+    /** Adds to the report what the Store has counted since the last call. */
+    void countEvents() {
         if (store != null) {
-            world.faults().add("peer hibernated", store.counters().get(StoreCounter.PEERS_HIBERNATED));
-            world.faults().add("hibernated peer woken", store.counters().get(StoreCounter.PEERS_WOKEN));
-            world.faults().add("round deferred", store.counters().get(StoreCounter.ROUNDS_DEFERRED));
+            EVENTS.forEach((counter, name) -> {
+                long now = store.counters().get(counter);
+                world.faults().add(name, now - counted.getOrDefault(counter, 0L));
+                counted.put(counter, now);
+            });
         }
     }
 

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PlacementSettings;
@@ -27,6 +30,7 @@ import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
+import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
 import org.flotilladb.tools.simulation.check.DamageTracker;
 import org.flotilladb.tools.simulation.check.FieldVersions;
@@ -53,7 +57,7 @@ final class SimWorld {
     static final long SCRIPTED_LOCK_LEASE_MS = 10_000;
 
     /** A low limit, so that Regions forget some of the Regions that were merged into them. */
-    private static final int MAX_MERGED = 4;
+    static final int MAX_MERGED = 4;
 
     private final SimulationSettings settings;
     private final FailPoints failPoints;
@@ -261,27 +265,21 @@ final class SimWorld {
         return new GroupSettings(50 * MS, 10, 2, 500 * MS, 0.05, 5 * MS, rest);
     }
 
-    boolean callerRuns() {
-        return callerRuns;
-    }
-
     LogSettings logs() {
         return logs;
     }
 
-    MemberSettings memberSettings() {
-        return new MemberSettings(3, 2, 2000, 20_000, 40, maxLogEntries, 3000 * MS, MAX_MERGED, directed);
+    StoreSettings storeSettings(int nodeId, List<String> nodeAddresses) {
+        return StoreSettings.of(nodeId, nodeAddresses, groupSettings(), callerRuns)
+                .withLogs(logs)
+                .withMembers(new MemberSettings(3, 2, 2000, 20_000, 40, maxLogEntries, 3000 * MS, MAX_MERGED, directed))
+                .withChecks(checkSettings())
+                .withSplits(hasApplications ? SplitSettings.DEFAULT : splits)
+                .withRole(hasApplications ? StoreRole.APPLICATION : StoreRole.SERVER)
+                .withPlacement(placementSettings());
     }
 
-    SplitSettings splitSettings() {
-        return hasApplications ? SplitSettings.DEFAULT : splits;
-    }
-
-    StoreRole role() {
-        return hasApplications ? StoreRole.APPLICATION : StoreRole.SERVER;
-    }
-
-    PlacementSettings placementSettings() {
+    private PlacementSettings placementSettings() {
         PlacementSettings.Builder placement = PlacementSettings.newBuilder();
         if (hasApplications) {
             placement
@@ -315,23 +313,14 @@ final class SimWorld {
         return 1500;
     }
 
-    int sessionsPerClient() {
-        return 3;
-    }
-
-    /** The approximate pause of a session between two transactions. */
-    long pauseNs() {
-        return 120 * MS;
-    }
-
     /** The remaining time in which no session begins a transaction. */
     long idleNs() {
         return Math.max(0, idleUntilNs - time.nowNs());
     }
 
-    SimNode newProcess(String name, RandomSource life) {
+    SimNode newProcess(RandomSource life) {
         double rate = 1 + maxDrift * (life.nextInt(2001) - 1000) / 1000.0;
-        return new SimNode(time, name, life.nextInt(1_000_000_000) * 1000L, rate, life.nextInt(200) - 100);
+        return new SimNode(time, life.nextInt(1_000_000_000) * 1000L, rate, life.nextInt(200) - 100);
     }
 
     // ---- starts and crashes ----------------------------------------------------------------------------------------
@@ -377,8 +366,7 @@ final class SimWorld {
         long electionsToForm = invariants.elections();
         work();
         new FinalChecks(this, tables).run();
-        servers.forEach(SimServer::countMerges);
-        servers.forEach(SimServer::countSplits);
+        servers.forEach(SimServer::countEvents);
         return new SimulationReport(
                 settings.seed(),
                 hash.value(),
@@ -448,10 +436,10 @@ final class SimWorld {
             lockJudge.faultsHaveEnded();
         }
         clients.forEach(SimClient::work);
-        FaultDriver driver = new FaultDriver(this, random.fork("faults"), kinds);
-        driver.start();
+        new FaultDriver(this, random.fork("faults"), kinds).start();
         comparePeriodically();
-        splitPeriodically(random.fork("later splits"));
+        RandomSource splits = random.fork("later splits");
+        whileWorking(time::schedule, () -> 300 + splits.nextInt(2500), () -> splitAnywhere(splits));
         if (rest.on()) {
             scheduleIdlePhases(random.fork("lulls"));
         }
@@ -459,38 +447,27 @@ final class SimWorld {
         if (directed) {
             director.start();
         }
-        RandomPeerMoves movers = new RandomPeerMoves(this, random.fork("movers"), director);
-        RandomMemberChanges placementMovers = new RandomMemberChanges(this, director, random.fork("placement movers"));
         if (moving) {
-            movers.start();
+            new RandomPeerMoves(this, random.fork("movers"), director).start();
         }
         if (moving && directed) {
-            placementMovers.start();
+            new RandomMemberChanges(this, director, random.fork("placement movers")).start();
         }
         if (joins) {
             restart(servers.get(nodes - 1), random.fork("when to join").nextInt((int) settings.workMs() / 2) * MS);
         }
-        RandomMerges mergers = new RandomMerges(this, random.fork("mergers"), director);
-        mergers.start();
+        new RandomMerges(this, random.fork("mergers"), director).start();
         if (retentionMs < FOREVER_MS && random.fork("tables").nextInt(2) == 0) {
             tables = new DroppedTables(this, random.fork("dropped tables"));
             tables.start();
         }
-        ChangeFollower follower = new ChangeFollower(this, random.fork("follower"));
+
         // Its reads would keep each Region awake, and would settle races that the other checks need.
         if (random.fork("changes").nextInt(3) == 0 || failPoints.hit("changes-followed")) {
-            follower.start();
+            new ChangeFollower(this, random.fork("follower")).start();
         }
         new LateStatusChecks(this, random.fork("late questions")).start();
         runUntil(time.nowNs() + settings.workMs() * MS, () -> false);
-        driver.stop();
-        movers.stop();
-        mergers.stop();
-        follower.stop();
-        placementMovers.stop();
-        if (tables != null) {
-            tables.stop();
-        }
     }
 
     /** Periods without new transactions, in which groups hibernate while other faults continue. */
@@ -513,25 +490,27 @@ final class SimWorld {
         });
     }
 
-    /** Splits Regions during the work. */
-    private void splitPeriodically(RandomSource draws) {
-        time.schedule((300 + draws.nextInt(2500)) * MS, () -> {
-            if (!working) {
-                return;
+    /** Runs a step after each pause, until the work ends. */
+    void whileWorking(BiConsumer<Long, Runnable> timer, LongSupplier pauseMs, Runnable step) {
+        timer.accept(pauseMs.getAsLong() * MS, () -> {
+            if (working) {
+                step.run();
+                whileWorking(timer, pauseMs, step);
             }
-            SimClient client = clients.get(draws.nextInt(CLIENTS));
-            String at = switch (draws.nextInt(3)) {
-                case 0 -> WorkloadKeys.branch(draws.nextInt(WorkloadKeys.BRANCHES));
-                case 1 ->
-                    WorkloadKeys.account(draws.nextInt(WorkloadKeys.BRANCHES), draws.nextInt(WorkloadKeys.ACCOUNTS));
-                default -> WorkloadKeys.counter(draws.nextInt(WorkloadKeys.BRANCHES), 0);
-            };
-            if (client.up()) {
-                client.node().run(() -> client.client().split(WorkloadKeys.bytes(at)));
-                clients.forEach(each -> each.hurry(400_000));
-            }
-            splitPeriodically(draws);
         });
+    }
+
+    private void splitAnywhere(RandomSource draws) {
+        SimClient client = draws.pick(clients);
+        String at = switch (draws.nextInt(3)) {
+            case 0 -> WorkloadKeys.branch(draws.nextInt(WorkloadKeys.BRANCHES));
+            case 1 -> WorkloadKeys.account(draws.nextInt(WorkloadKeys.BRANCHES), draws.nextInt(WorkloadKeys.ACCOUNTS));
+            default -> WorkloadKeys.counter(draws.nextInt(WorkloadKeys.BRANCHES), 0);
+        };
+        if (client.up()) {
+            client.node().run(() -> client.client().split(WorkloadKeys.bytes(at)));
+            clients.forEach(each -> each.hurry(400_000));
+        }
     }
 
     /**
@@ -553,7 +532,11 @@ final class SimWorld {
 
     // ---- virtual time ----------------------------------------------------------------------------------------------
 
-    /** No transaction or split starts after this. */
+    boolean isWorking() {
+        return working;
+    }
+
+    /** No transaction, fault or change of Regions starts after this. */
     void endWork() {
         working = false;
         clients.forEach(SimClient::stop);
@@ -638,31 +621,22 @@ final class SimWorld {
         for (SimServer server : servers) {
             text.append("\n  ").append(server.address()).append(server.up() ? " up" : " down");
             if (server.up()) {
-                for (PeerView peer : server.peers()) {
-                    text.append("\n    group ")
-                            .append(peer.groupId())
-                            .append(" peer ")
-                            .append(peer.peerId());
-                    text.append(peer.leads() ? " leads" : " follows").append(peer.serves() ? ", serves" : "");
-                    text.append(", term ").append(peer.term());
-                    text.append(", applied ").append(peer.appliedIndex());
-                    text.append(", commit ").append(peer.commitIndex());
-                    text.append(", last ").append(peer.lastIndex());
-                    if (peer.region() != null) {
-                        text.append(", members of ")
-                                .append(peer.region().getEpoch().getConfVersion())
-                                .append(':');
-                        peer.region()
-                                .getPeersList()
-                                .forEach(each -> text.append(' ')
-                                        .append(each.getId())
-                                        .append(' ')
-                                        .append(each.getRole()));
-                    }
-                }
+                server.peers().forEach(peer -> text.append("\n    ").append(describe(peer)));
             }
         }
         return text.toString();
+    }
+
+    private static String describe(PeerView peer) {
+        String members = peer.region() == null
+                ? ""
+                : ", members of " + peer.region().getEpoch().getConfVersion() + ":"
+                        + peer.region().getPeersList().stream()
+                                .map(each -> " " + each.getId() + " " + each.getRole())
+                                .collect(Collectors.joining());
+        return "group " + peer.groupId() + " peer " + peer.peerId() + (peer.leads() ? " leads" : " follows")
+                + (peer.serves() ? ", serves" : "") + ", term " + peer.term() + ", applied " + peer.appliedIndex()
+                + ", commit " + peer.commitIndex() + ", last " + peer.lastIndex() + members;
     }
 
     Map<String, Long> faultCounts() {

@@ -1,9 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import java.io.PrintStream;
-import java.util.Arrays;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
@@ -51,51 +47,5 @@ public final class SimulationRunner {
                     .append(settings.faults().stream().map(Enum::name).collect(Collectors.joining(",")));
         }
         return command.toString();
-    }
-
-    /**
-     * Command line: {@code [--seed N] [--seeds COUNT] [--trace true] [--bug NAME] [--faults KIND,KIND]}. Prints a
-     * report for each seed.
-     */
-    public static void main(String[] arguments) {
-        System.exit(main(arguments, System.out));
-    }
-
-    private static int main(String[] arguments, PrintStream out) {
-        long seed = 1;
-        long seeds = 1;
-        boolean trace = false;
-        String bug = null;
-        Set<FaultKind> faults = null;
-        for (int i = 0; i + 1 < arguments.length; i += 2) {
-            switch (arguments[i]) {
-                case "--seed" -> seed = Long.parseLong(arguments[i + 1]);
-                case "--seeds" -> seeds = Long.parseLong(arguments[i + 1]);
-                case "--bug" -> bug = arguments[i + 1];
-                case "--faults" ->
-                    faults = Arrays.stream(arguments[i + 1].split(","))
-                            .map(FaultKind::valueOf)
-                            .collect(Collectors.toCollection(TreeSet::new));
-                case "--trace" -> trace = Boolean.parseBoolean(arguments[i + 1]);
-                default -> {
-                    out.println("Unknown argument " + arguments[i]
-                            + ": there are --seed N, --seeds COUNT, --trace true, --bug NAME and --faults KIND,..");
-                    return 2;
-                }
-            }
-        }
-        int failed = 0;
-        for (long each = seed; each < seed + seeds; each++) {
-            try {
-                SimulationSettings settings = SimulationSettings.of(each);
-                settings = bug == null ? settings : settings.withBug(bug);
-                settings = faults == null ? settings : settings.withFaults(faults);
-                out.println(run(trace ? settings.withTrace(out) : settings));
-            } catch (SimulationFailure e) {
-                failed++;
-                out.println(e.getMessage());
-            }
-        }
-        return failed == 0 ? 0 : 1;
     }
 }

@@ -1,7 +1,6 @@
 package org.flotilladb.tools.workload;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -31,19 +30,13 @@ final class BankWorkload extends ValueWorkload {
 
     @Override
     public void fill(HistoryClient client) throws SQLException {
-        for (int key = 0; key < ACCOUNTS; key++) {
-            client.update(INSERT, KeySpread.row(key), BALANCE);
-        }
+        fill(client, ACCOUNTS, BALANCE);
     }
 
     @Override
     public List<HistoryStep> next(SplittableRandom random) {
         if (random.nextInt(3) == 0) {
-            List<HistoryStep> reads = new ArrayList<>();
-            for (int key = 0; key < ACCOUNTS; key++) {
-                reads.add(HistoryStep.unanswered(key));
-            }
-            return reads;
+            return readAll(ACCOUNTS);
         }
         int from = random.nextInt(ACCOUNTS);
         int to = (from + random.nextInt(1, ACCOUNTS)) % ACCOUNTS;
@@ -52,11 +45,7 @@ final class BankWorkload extends ValueWorkload {
 
     @Override
     public List<List<HistoryStep>> last() {
-        List<HistoryStep> reads = new ArrayList<>();
-        for (int key = 0; key < ACCOUNTS; key++) {
-            reads.add(HistoryStep.unanswered(key));
-        }
-        return List.of(reads);
+        return List.of(readAll(ACCOUNTS));
     }
 
     @Override

@@ -20,9 +20,7 @@ final class CausalReadsWorkload extends ValueWorkload {
 
     @Override
     public void fill(HistoryClient client) throws SQLException {
-        for (int key = 0; key < GROUPS * SIZE; key++) {
-            client.update(INSERT, KeySpread.row(key), 0);
-        }
+        fill(client, GROUPS * SIZE, 0);
     }
 
     @Override

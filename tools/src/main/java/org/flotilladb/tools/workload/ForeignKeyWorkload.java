@@ -17,16 +17,12 @@ final class ForeignKeyWorkload implements HistoryWorkload {
     private int next;
 
     @Override
-    public List<String> tables() {
+    public List<Table> tables() {
         return List.of(
-                "CREATE TABLE history_parents (id INT PRIMARY KEY)",
-                "CREATE TABLE history_children (id INT PRIMARY KEY, parent INT NOT NULL,"
-                        + " FOREIGN KEY (parent) REFERENCES history_parents (id))");
-    }
-
-    @Override
-    public List<String> tableNames() {
-        return List.of("history_children", "history_parents");
+                new Table("history_parents", "id INT PRIMARY KEY"),
+                new Table(
+                        "history_children",
+                        "id INT PRIMARY KEY, parent INT NOT NULL, FOREIGN KEY (parent) REFERENCES history_parents (id)"));
     }
 
     @Override

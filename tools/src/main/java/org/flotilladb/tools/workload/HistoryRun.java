@@ -13,6 +13,7 @@ import org.flotilladb.tools.history.ClientHistory;
 import org.flotilladb.tools.history.ConsistencyLevel;
 import org.flotilladb.tools.history.WorkloadKind;
 import org.flotilladb.tools.history.file.HistoryWriter;
+import org.flotilladb.tools.workload.HistoryWorkload.Table;
 
 /**
  * Runs a workload with several clients, also while the database has failures, and records their operations. Each client
@@ -57,21 +58,22 @@ public final class HistoryRun implements AutoCloseable {
 
     /** Drops, creates, fills and splits the tables. Checks that the database supports the isolation level. */
     public void prepare() throws SQLException {
+        List<Table> tables = workload.tables();
         try (HistoryClient client = new HistoryClient(source.open())) {
             Connection connection = client.connection();
             IsolationLevels.set(connection, options.level());
             connection.setAutoCommit(true);
             try (Statement statement = connection.createStatement()) {
-                for (String table : workload.tableNames()) {
-                    statement.execute("DROP TABLE IF EXISTS " + table);
+                for (int i = tables.size() - 1; i >= 0; i--) {
+                    statement.execute("DROP TABLE IF EXISTS " + tables.get(i).name());
                 }
-                for (String table : workload.tables()) {
-                    statement.execute(table);
+                for (Table table : tables) {
+                    statement.execute("CREATE TABLE " + table.name() + " (" + table.elements() + ")");
                 }
             }
             if (options.split()) {
-                for (String table : workload.tableNames()) {
-                    KeySpread.split(connection, table);
+                for (Table table : tables) {
+                    KeySpread.split(connection, table.name());
                 }
             }
             workload.fill(client);

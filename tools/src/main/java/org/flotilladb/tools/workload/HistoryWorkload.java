@@ -9,14 +9,11 @@ import org.flotilladb.tools.history.HistoryStep;
 /** Plans operations of clients and runs them. The methods that plan are safe for use by many threads. */
 interface HistoryWorkload {
 
-    /** Returns the statements that create the tables. */
-    List<String> tables();
+    /** @param elements its columns and constraints */
+    record Table(String name, String elements) {}
 
-    /**
-     * Returns the names of the tables; tables with foreign keys come before the tables they refer to. The run drops
-     * them in this order and splits them by primary key.
-     */
-    List<String> tableNames();
+    /** Parents come before their children. The run splits the tables by primary key. */
+    List<Table> tables();
 
     /** Inserts the initial rows, with autocommit. */
     default void fill(HistoryClient client) throws SQLException {}

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.flotilladb.tools.history.HistoryStep;
 
 /**
@@ -30,13 +31,8 @@ final class ListAppendWorkload implements HistoryWorkload {
     }
 
     @Override
-    public List<String> tables() {
-        return List.of("CREATE TABLE history_lists (id INT PRIMARY KEY, elements VARCHAR(8000) NOT NULL)");
-    }
-
-    @Override
-    public List<String> tableNames() {
-        return List.of("history_lists");
+    public List<Table> tables() {
+        return List.of(new Table("history_lists", "id INT PRIMARY KEY, elements VARCHAR(8000) NOT NULL"));
     }
 
     @Override
@@ -100,11 +96,6 @@ final class ListAppendWorkload implements HistoryWorkload {
         if (rows.isEmpty()) {
             return new int[0];
         }
-        String[] elements = rows.get(0).split(" ");
-        int[] list = new int[elements.length];
-        for (int i = 0; i < list.length; i++) {
-            list[i] = Integer.parseInt(elements[i]);
-        }
-        return list;
+        return Stream.of(rows.get(0).split(" ")).mapToInt(Integer::parseInt).toArray();
     }
 }

@@ -13,9 +13,7 @@ final class MonotonicReadsWorkload extends ValueWorkload {
 
     @Override
     public void fill(HistoryClient client) throws SQLException {
-        for (int key = 0; key < COUNTERS; key++) {
-            client.update(INSERT, KeySpread.row(key), 0);
-        }
+        fill(client, COUNTERS, 0);
     }
 
     @Override
@@ -32,11 +30,7 @@ final class MonotonicReadsWorkload extends ValueWorkload {
 
     @Override
     public List<List<HistoryStep>> last() {
-        List<HistoryStep> reads = new ArrayList<>();
-        for (int key = 0; key < COUNTERS; key++) {
-            reads.add(HistoryStep.unanswered(key));
-        }
-        return List.of(reads);
+        return List.of(readAll(COUNTERS));
     }
 
     @Override

@@ -17,13 +17,8 @@ final class SetWorkload implements HistoryWorkload {
     private int next;
 
     @Override
-    public List<String> tables() {
-        return List.of("CREATE TABLE history_sets (id INT PRIMARY KEY, member_of INT NOT NULL)");
-    }
-
-    @Override
-    public List<String> tableNames() {
-        return List.of("history_sets");
+    public List<Table> tables() {
+        return List.of(new Table("history_sets", "id INT PRIMARY KEY, member_of INT NOT NULL"));
     }
 
     @Override

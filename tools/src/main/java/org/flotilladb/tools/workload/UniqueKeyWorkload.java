@@ -13,13 +13,8 @@ final class UniqueKeyWorkload implements HistoryWorkload {
     private int next;
 
     @Override
-    public List<String> tables() {
-        return List.of("CREATE TABLE history_unique (id INT PRIMARY KEY, val INT NOT NULL UNIQUE)");
-    }
-
-    @Override
-    public List<String> tableNames() {
-        return List.of("history_unique");
+    public List<Table> tables() {
+        return List.of(new Table("history_unique", "id INT PRIMARY KEY, val INT NOT NULL UNIQUE"));
     }
 
     @Override

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
-import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.tools.simulation.check.SimulationFailure;
@@ -56,7 +56,7 @@ class DeploymentSimulationTest {
             assertVoters(3, world);
             assertTrue(world.groups().stream()
                     .skip(1)
-                    .allMatch(region -> GroupMembership.onStore(region, old.storeId()) != null));
+                    .allMatch(region -> RegionPeers.onStore(region, old.storeId()) != null));
         }
         world.verify();
         assertEquals(0, world.faults.count("write failed"));

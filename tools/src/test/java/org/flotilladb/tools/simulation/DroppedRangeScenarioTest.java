@@ -12,6 +12,7 @@ import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.BeforeEach;
@@ -116,7 +117,7 @@ class DroppedRangeScenarioTest {
     private SimServer leader(byte[] key) {
         for (SimServer server : world.servers()) {
             for (PeerView peer : server.peers()) {
-                if (peer.serves() && peer.region() != null && WorkloadKeys.isWithin(key, peer.region())) {
+                if (peer.serves() && peer.region() != null && RegionData.contains(peer.region(), key)) {
                     return server;
                 }
             }

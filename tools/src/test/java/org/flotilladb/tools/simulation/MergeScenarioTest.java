@@ -226,7 +226,7 @@ class MergeScenarioTest {
     }
 
     private long count(String what) {
-        world.servers().forEach(SimServer::countMerges);
+        world.servers().forEach(SimServer::countEvents);
         return world.faultCounts().getOrDefault(what, 0L);
     }
 
@@ -1010,7 +1010,7 @@ class MergeScenarioTest {
         mergedEverywhere();
         for (int i = 0; i < MANY; i++) {
             assertTrue(mergeAnother());
-            assertTrue(newest(target).getMergedCount() <= world.memberSettings().maxMerged());
+            assertTrue(newest(target).getMergedCount() <= SimWorld.MAX_MERGED);
         }
         assertFalse(newest(target).getMergedList().stream().anyMatch(each -> each.getRegionId() == source.getId()));
         SimServer away = world.servers().stream()
@@ -1023,11 +1023,9 @@ class MergeScenarioTest {
         while (merged < MANY && mergeAnother()) {
             merged++;
         }
-        assertTrue(merged < world.memberSettings().maxMerged());
+        assertTrue(merged < SimWorld.MAX_MERGED);
         world.network().healCuts();
-        await(
-                "the list of merged Regions is shorter",
-                () -> newest(target).getMergedCount() < world.memberSettings().maxMerged());
+        await("the list of merged Regions is shorter", () -> newest(target).getMergedCount() < SimWorld.MAX_MERGED);
         assertTrue(mergeAnother());
     }
 }

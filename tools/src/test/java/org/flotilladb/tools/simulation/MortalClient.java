@@ -34,7 +34,7 @@ final class MortalClient implements MessageTransport {
 
     MortalClient(SimWorld world, String name, boolean asyncCommit) {
         SeededRandom random = new SeededRandom(name.hashCode());
-        node = world.newProcess(name, random.fork("process"));
+        node = world.newProcess(random.fork("process"));
         network = world.network().transport(name, node);
         client = new TransactionClient(
                 new ClientSettings(

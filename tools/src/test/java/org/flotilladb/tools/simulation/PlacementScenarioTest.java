@@ -21,6 +21,7 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.RaftMessage;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.SplitAtRequest;
 import org.flotilladb.raft.MessageType;
 import org.flotilladb.region.group.GroupMembership;
@@ -180,7 +181,7 @@ class PlacementScenarioTest {
     @Test
     void leaderIsRemovedOnlyAfterTransfer() {
         form(1, null);
-        Peer own = GroupMembership.onStore(leader().store().placementMembers(), leader().storeId());
+        Peer own = RegionPeers.onStore(leader().store().placementMembers(), leader().storeId());
         PlacementResponse response = change(PeerChangeKind.REMOVE, own);
         assertTrue(response.getError().getRefused(), response::toString);
         assertTrue(response.getError().getMessage().contains("transfer leadership first"), response::toString);
@@ -212,7 +213,7 @@ class PlacementScenarioTest {
         int seed = 1;
         do {
             form(seed++, null);
-        } while (!world.callerRuns());
+        } while (!world.storeSettings(1, world.addresses()).callerRuns());
         SimServer old = leader();
         // The old leader has reserved IDs for its own decisions.
         PlacementRequest.Builder split = PlacementRequest.newBuilder()

@@ -354,7 +354,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
             assertEquals(RemoteReadReason.NO_LEASE, rows.obstacle());
         }
         Transaction again = application.client().begin(true);
-        world.await("it is read", LIMIT_MS, SessionReads.scan(again, START, END, false, 10, 1000, new TreeMap<>()));
+        world.await("it is read", LIMIT_MS, SessionReads.scan(again, START, END, false, 10, new TreeMap<>()));
         again.rollback();
         pass(1000);
         try (NewestRows rows = open()) {

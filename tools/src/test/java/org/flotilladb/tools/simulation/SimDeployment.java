@@ -168,7 +168,7 @@ final class SimDeployment {
 
     void beginWrites() {
         awaitStores();
-        SimNode process = new SimNode(time, "client", 0, 1, 0);
+        SimNode process = new SimNode(time, 0, 1, 0);
         client = newClient(process);
         for (int region = 1; region < REGIONS; region++) {
             done(client.split(key(region, 0)));
@@ -205,7 +205,7 @@ final class SimDeployment {
         int before = acknowledged.size();
         await("a further write", () -> acknowledged.size() > before);
         List<byte[]> keys = List.copyOf(acknowledged);
-        TransactionClient reader = newClient(new SimNode(time, "reader", 0, 1, 0));
+        TransactionClient reader = newClient(new SimNode(time, 0, 1, 0));
         assertArrayEquals(keys.toArray(), done(reader.begin(false).getAll(keys)).toArray());
         instances.forEach(SimInstance::compare);
     }

@@ -88,7 +88,7 @@ final class SimInstance {
     }
 
     void start() {
-        process = new SimNode(world.time, address, 0, 1, 0);
+        process = new SimNode(world.time, 0, 1, 0);
         transport = world.network.transport(address, process);
         store = null;
         ending = false;

@@ -257,8 +257,7 @@ class SimulationTest {
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        SimulationRunner.class.getName(),
-                        "--seed",
+                        OneRun.class.getName(),
                         String.valueOf(seed))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -268,5 +267,12 @@ class SimulationTest {
             assertEquals(here, lines.readLine());
         }
         assertEquals(0, other.waitFor());
+    }
+
+    /** Prints the report of a seed. */
+    static final class OneRun {
+        public static void main(String[] arguments) {
+            System.out.println(SimulationRunner.run(SimulationSettings.of(Long.parseLong(arguments[0]))));
+        }
     }
 }

@@ -5,14 +5,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.flotilladb.base.RemoteReadReason;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.ReadNewestResponse;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RowReferences;
@@ -21,7 +22,6 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
-import org.flotilladb.region.client.routing.ReplicaLatencies;
 
 /**
  * Reads the newest versions of one Region for one statement, with a single request to the nearest replica and without a
@@ -137,17 +137,14 @@ public final class RemoteNewestReader {
         }
         long sentNs = client.nowNs();
         long timeoutMs = client.settings().requestTimeoutMs();
-        client.environment().transport().request(address, PROBE, timeoutMs, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope envelope) {
-                client.replicas().answered(storeId, client.nowNs() - sentNs);
-            }
-
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                client.replicas().refused(storeId);
-            }
-        });
+        Consumer<Envelope> answered = response -> client.replicas().answered(storeId, client.nowNs() - sentNs);
+        MessageTransport transport = client.environment().transport();
+        transport.request(
+                address,
+                PROBE,
+                timeoutMs,
+                answered,
+                failure -> client.replicas().refused(storeId));
     }
 
     /**
@@ -166,11 +163,7 @@ public final class RemoteNewestReader {
             result.completeExceptionally(readAgain());
             return;
         }
-        RegionRequest command = RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(route.region().getId())
-                        .setEpoch(route.region().getEpoch())
-                        .setPeerId(peer.getId()))
+        RegionRequest command = RegionPeers.request(route.region(), peer.getId())
                 .setReadNewest(request)
                 .build();
         Envelope message = Envelope.newBuilder().setRegionRequest(command).build();
@@ -198,7 +191,7 @@ public final class RemoteNewestReader {
 
             private void refused() {
                 client.replicas().refused(peer.getStoreId());
-                Peer leader = thenLeader ? ReplicaLatencies.onStore(route.region(), route.leaderStoreId()) : null;
+                Peer leader = thenLeader ? RegionPeers.onStore(route.region(), route.leaderStoreId()) : null;
                 if (leader == null) {
                     result.completeExceptionally(readAgain());
                 } else {

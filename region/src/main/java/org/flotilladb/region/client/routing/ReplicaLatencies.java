@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 
 /**
  * Knows the distance of Stores from this process, so that reads go to the nearest replica that can serve them. It learns it
@@ -24,15 +25,6 @@ public final class ReplicaLatencies {
 
     private final ConcurrentSkipListMap<Long, Long> latenciesNs = new ConcurrentSkipListMap<>();
     private final AtomicLong reads = new AtomicLong();
-
-    public static Peer onStore(Region region, long storeId) {
-        for (Peer peer : region.getPeersList()) {
-            if (peer.getStoreId() == storeId) {
-                return peer;
-            }
-        }
-        return null;
-    }
 
     /** Counts a read, and returns whether the replicas of its Region must be probed. */
     public boolean isProbeDue() {
@@ -54,7 +46,7 @@ public final class ReplicaLatencies {
                 nearest = peer;
             }
         }
-        Peer leader = onStore(region, leaderStoreId);
+        Peer leader = RegionPeers.onStore(region, leaderStoreId);
         boolean isFaster = 2 * latencyNs(nearest) + minGainNs < latenciesNs.getOrDefault(leaderStoreId, 0L);
         return leader == null || (isFaster && !Optimization.NEAREST_REPLICA.isOff()) ? nearest : leader;
     }

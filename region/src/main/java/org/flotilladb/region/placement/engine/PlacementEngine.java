@@ -373,8 +373,4 @@ public final class PlacementEngine {
     OperatorController operators() {
         return operators;
     }
-
-    ClusterView cluster() {
-        return cluster;
-    }
 }

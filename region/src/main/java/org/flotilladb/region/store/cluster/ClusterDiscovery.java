@@ -162,28 +162,26 @@ public final class ClusterDiscovery implements MessageHandler {
     }
 
     private void send(String address, Envelope request) {
-        transport.request(address, request, REQUEST_TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                PlacementResponse answer = response.getPlacementResponse();
-                boolean isRejected = answer.hasError()
-                        && !answer.getError().getNotLeader()
-                        && !answer.getError().getNotReady();
-                if (isRejected && request.getPlacementRequest().getClusterInfo().hasSearch()) {
-                    // A release without discovery still shows its cluster.
-                    Envelope.Builder plain = request.toBuilder();
-                    plain.getPlacementRequestBuilder().getClusterInfoBuilder().clearSearch();
-                    send(address, plain.build());
-                } else {
-                    received(address, answer.getClusterInfo());
-                }
-            }
+        transport.request(
+                address,
+                request,
+                REQUEST_TIMEOUT_MS,
+                response -> answered(address, request, response.getPlacementResponse()),
+                failure -> failed(address, failure.message()));
+    }
 
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                failed(address, failure.message());
-            }
-        });
+    private void answered(String address, Envelope request, PlacementResponse answer) {
+        boolean isRejected = answer.hasError()
+                && !answer.getError().getNotLeader()
+                && !answer.getError().getNotReady();
+        if (isRejected && request.getPlacementRequest().getClusterInfo().hasSearch()) {
+            // A release without discovery still shows its cluster.
+            Envelope.Builder plain = request.toBuilder();
+            plain.getPlacementRequestBuilder().getClusterInfoBuilder().clearSearch();
+            send(address, plain.build());
+        } else {
+            received(address, answer.getClusterInfo());
+        }
     }
 
     /** An applicant may have founded a cluster with this node. So its silence is not enough, and neither is the word of the name server. */

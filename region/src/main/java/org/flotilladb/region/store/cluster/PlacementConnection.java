@@ -614,17 +614,8 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 address,
                 Envelope.newBuilder().setRegionRequest(request).build(),
                 REQUEST_TIMEOUT_MS,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        answer.accept(response.getRegionResponse());
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        LOG.debug("No response from {}: {}", address, failure.message());
-                    }
-                });
+                response -> answer.accept(response.getRegionResponse()),
+                failure -> LOG.debug("No response from {}: {}", address, failure.message()));
     }
 
     private void send(String address, PlacementRequest request, Consumer<PlacementResponse> answer, Runnable failed) {
@@ -632,23 +623,16 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 address,
                 Envelope.newBuilder().setPlacementRequest(request).build(),
                 REQUEST_TIMEOUT_MS,
-                new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        loop.submit(() -> {
-                            follow(address, response.getPlacementResponse().getError());
-                            answer.accept(response.getPlacementResponse());
-                        });
-                    }
-
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        LOG.debug("No response from {}: {}", address, failure.message());
-                        loop.submit(() -> {
-                            markUnavailable(address);
-                            failed.run();
-                        });
-                    }
+                response -> loop.submit(() -> {
+                    follow(address, response.getPlacementResponse().getError());
+                    answer.accept(response.getPlacementResponse());
+                }),
+                failure -> {
+                    LOG.debug("No response from {}: {}", address, failure.message());
+                    loop.submit(() -> {
+                        markUnavailable(address);
+                        failed.run();
+                    });
                 });
     }
 

@@ -9,7 +9,7 @@ import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEpoch;
-import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.proto.RegionPeers;
 
 /**
  * The rules of a merge, as functions of the two Regions' records: whether it is possible, what has become of it, and
@@ -47,7 +47,7 @@ public final class MergeTransitions {
             }
         }
         for (Peer peer : source.getPeersList()) {
-            if (GroupMembership.onStore(target, peer.getStoreId()) == null) {
+            if (RegionPeers.onStore(target, peer.getStoreId()) == null) {
                 return "Regions " + source.getId() + " and " + target.getId() + " are not on the same Stores";
             }
         }

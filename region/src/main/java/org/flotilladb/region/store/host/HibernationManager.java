@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -135,7 +135,7 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
         for (RegionPeer peer : peers.values()) {
             boolean leads = peer.group().isResting() && peer.group().node().isLeader();
             if (leads
-                    && GroupMembership.onStore(peer.region(), storeId) != null
+                    && RegionPeers.onStore(peer.region(), storeId) != null
                     && peer.group().isAnyoneBehind()) {
                 toWake.add(peer.region().getId());
             }

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.flotilladb.proto.CommitMergeRequest;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.MergeState;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.Entry;
@@ -306,11 +306,7 @@ public final class MergeCoordinator implements AdjacentRegions {
         if (to == null) {
             to = target.getPeers(merge.nextPeer++ % target.getPeersCount());
         }
-        RegionRequest.Builder request = RegionRequest.newBuilder()
-                .setContext(Context.newBuilder()
-                        .setRegionId(target.getId())
-                        .setEpoch(target.getEpoch())
-                        .setPeerId(to.getId()));
+        RegionRequest.Builder request = RegionPeers.request(target, to.getId());
         if (isTimedOut(merge)) {
             request.setRefuseMerge(RefuseMergeRequest.newBuilder().setSource(source.region()));
         } else {
@@ -352,7 +348,7 @@ public final class MergeCoordinator implements AdjacentRegions {
      */
     boolean isTargetRemoved(Region source) {
         Region target = source.getMerging().getTarget();
-        Peer there = GroupMembership.onStore(target, cluster.storeId());
+        Peer there = RegionPeers.onStore(target, cluster.storeId());
         Tombstone tombstone = regions.tombstone(target.getId());
         return there == null || (tombstone != null && tombstone.getPeerId() >= there.getId());
     }
@@ -364,7 +360,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     void removeMergedPeers(Region target) {
         RegionPeer here = regions.get(target.getId());
         boolean stays = regions.hasRegion(target.getId()) && (here == null || !here.removed());
-        if (stays || GroupMembership.onStore(target, cluster.storeId()) != null) {
+        if (stays || RegionPeers.onStore(target, cluster.storeId()) != null) {
             return;
         }
         // A Region that was merged later may itself name the earlier ones.

@@ -20,6 +20,7 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.PlacementSnapshot;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.ConfState;
@@ -120,7 +121,7 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
 
     private void reopen(long storeId) {
         Region members = PlacementGroup.membersIn(data);
-        Peer own = members == null ? null : GroupMembership.onStore(members, storeId);
+        Peer own = members == null ? null : RegionPeers.onStore(members, storeId);
         if (own != null) {
             hosted = new Hosted(own.getId(), false);
         } else {
@@ -315,7 +316,7 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
      */
     public void clusterStartedWithout(JoinResponse place) {
         Hosted here = hosted;
-        Peer own = GroupMembership.onStore(place.getPlacement(), place.getStoreId());
+        Peer own = RegionPeers.onStore(place.getPlacement(), place.getStoreId());
         boolean belongs =
                 own != null && here != null && own.getId() == here.raft.node().id();
         if (cluster.isKnown() || place.getPlacement().getPeersCount() == 0 || belongs) {

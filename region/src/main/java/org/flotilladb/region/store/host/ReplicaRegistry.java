@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.RaftInvariantException;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
@@ -254,7 +254,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             }
         }
         deleteRemovedLogs();
-        Peer here = GroupMembership.onStore(first, cluster.storeId());
+        Peer here = RegionPeers.onStore(first, cluster.storeId());
         boolean isMissing = here != null && !hasRegion(first.getId()) && tombstone(first.getId()) == null;
         if (isMissing) {
             KvBatch batch = resources.data().batch();
@@ -265,7 +265,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     }
 
     private long ownPeer(Region region) {
-        Peer own = GroupMembership.onStore(region, cluster.storeId());
+        Peer own = RegionPeers.onStore(region, cluster.storeId());
         if (own == null) {
             throw new IllegalStateException(
                     "Region " + region.getId() + " has no peer on Store " + Long.toHexString(cluster.storeId()));

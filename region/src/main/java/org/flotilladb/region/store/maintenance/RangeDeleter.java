@@ -4,13 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 import java.util.function.Consumer;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RemoveRangeRequest;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.cluster.PlacementConnection;
@@ -104,7 +103,7 @@ public final class RangeDeleter {
                 Region region = route.getRegion();
                 long storeId =
                         route.getLeaderStoreId() == 0 ? region.getPeers(0).getStoreId() : route.getLeaderStoreId();
-                Peer leader = GroupMembership.onStore(region, storeId);
+                Peer leader = RegionPeers.onStore(region, storeId);
                 if (leader != null && walk == this) {
                     ask(region, storeId, leader.getId(), from.toByteArray(), response -> {
                         if (response.hasRemoveRange()) {
@@ -118,11 +117,7 @@ public final class RangeDeleter {
         }
 
         private void ask(Region region, long storeId, long peerId, byte[] start, Consumer<RegionResponse> answer) {
-            RegionRequest request = RegionRequest.newBuilder()
-                    .setContext(Context.newBuilder()
-                            .setRegionId(region.getId())
-                            .setEpoch(region.getEpoch())
-                            .setPeerId(peerId))
+            RegionRequest request = RegionPeers.request(region, peerId)
                     .setRemoveRange(RemoveRangeRequest.newBuilder()
                             .setStart(UnsafeByteOperations.unsafeWrap(start))
                             .setEnd(UnsafeByteOperations.unsafeWrap(range.end()))

@@ -8,14 +8,13 @@ import java.util.function.Consumer;
 import org.flotilladb.proto.AsyncCommitTally;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.ResolveLockRequest;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -144,10 +143,9 @@ public final class StaleLockResolver {
             Region region = route.getRegion();
             // The Placement Driver may not know the leader yet.
             long storeId = route.getLeaderStoreId() == 0 ? region.getPeers(0).getStoreId() : route.getLeaderStoreId();
-            Peer leader = GroupMembership.onStore(region, storeId);
+            Peer leader = RegionPeers.onStore(region, storeId);
             if (leader != null) {
-                RegionRequest request = RegionRequest.newBuilder()
-                        .setContext(context(region, leader.getId()))
+                RegionRequest request = RegionPeers.request(region, leader.getId())
                         .setCheckStatus(statusRequest)
                         .build();
                 send(storeId, request, response -> {
@@ -157,14 +155,6 @@ public final class StaleLockResolver {
                 });
             }
         });
-    }
-
-    private static Context context(Region region, long peerId) {
-        return Context.newBuilder()
-                .setRegionId(region.getId())
-                .setEpoch(region.getEpoch())
-                .setPeerId(peerId)
-                .build();
     }
 
     private void send(long storeId, RegionRequest request, Consumer<RegionResponse> answer) {
@@ -179,8 +169,7 @@ public final class StaleLockResolver {
         boolean ended = status.getState() == CheckStatusResponse.State.COMMITTED
                 || status.getState() == CheckStatusResponse.State.ROLLED_BACK;
         if (ended && peer.serving()) {
-            RegionRequest request = RegionRequest.newBuilder()
-                    .setContext(context(peer.region(), peer.peerId()))
+            RegionRequest request = RegionPeers.request(peer.region(), peer.peerId())
                     .setResolveLock(ResolveLockRequest.newBuilder()
                             .setStartTs(lock.getStartTs())
                             .setCommitTs(status.getCommitTs())

@@ -4,8 +4,8 @@ import java.util.TreeSet;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.SnapshotInstall;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
@@ -116,7 +116,7 @@ public final class RegionCopy {
     }
 
     private void noteCorrupt(Region region, long storeId, StorageException why) {
-        Peer own = GroupMembership.onStore(region, storeId);
+        Peer own = RegionPeers.onStore(region, storeId);
         if (own == null || QuorumCheck.isOnlyVoter(region, own.getId())) {
             throw needed(region, "there is no other replica: restore a backup", why);
         }

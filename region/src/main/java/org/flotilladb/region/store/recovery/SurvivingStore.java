@@ -9,11 +9,11 @@ import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.EntryType;
 import org.flotilladb.raft.HardState;
-import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
@@ -133,7 +133,7 @@ public final class SurvivingStore {
             groups.put(PlacementGroup.GROUP_ID, members);
         }
         LogBatch batch = logs.batch();
-        groups.forEach((group, record) -> commitAll(group, GroupMembership.onStore(record, id()), batch));
+        groups.forEach((group, record) -> commitAll(group, RegionPeers.onStore(record, id()), batch));
         logs.write(batch, true);
         runStore();
         data.sync();

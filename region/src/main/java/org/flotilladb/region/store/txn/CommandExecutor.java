@@ -283,7 +283,7 @@ public final class CommandExecutor {
             long startTs,
             List<LatchedKey> keys,
             MvccCommands.Writes writes,
-            RegionResponse response) {
+            RegionResponse.Builder response) {
         if (store.failPoints().hit("rollback-record-missing")) {
             writes.list()
                     .removeIf(write -> write.getFamily() == Family.FAMILY_ROLLBACK
@@ -295,13 +295,13 @@ public final class CommandExecutor {
                             && !write.getValue().isEmpty());
         }
         if (writes.isEmpty()) {
-            command.answer.accept(response);
+            command.respond(response);
             return;
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
         txn.latches.acquire(keys, hold);
         LockCopies.deleteWith(writes, txn.memoryLocks, keys, startTs);
-        log.propose(command, writes, false, startTs, keys, response);
+        log.propose(command, writes, false, startTs, keys, response.build());
     }
 
     private void commit(PendingCommand command, CommitRequest request) {
@@ -343,9 +343,7 @@ public final class CommandExecutor {
                 continue;
             }
             if (error != null) {
-                command.answer.accept(RegionResponse.newBuilder()
-                        .setCommit(answer.setError(error))
-                        .build());
+                command.respond(RegionResponse.newBuilder().setCommit(answer.setError(error)));
                 return;
             }
         }
@@ -360,11 +358,7 @@ public final class CommandExecutor {
             store.counters().count(StoreCounter.TWO_PHASE_COMMITS);
         }
         proposeLatched(
-                command,
-                startTs,
-                keys,
-                writes,
-                RegionResponse.newBuilder().setCommit(answer).build());
+                command, startTs, keys, writes, RegionResponse.newBuilder().setCommit(answer));
     }
 
     private void rollback(PendingCommand command, RollbackRequest request) {
@@ -379,16 +373,14 @@ public final class CommandExecutor {
                     : MvccCommands.protectAsyncCommit(
                             MvccCommands.ownLock(store.data(), key.key(), request.getStartTs()));
             if (refused != null) {
-                command.answer.accept(RegionResponse.newBuilder()
-                        .setRollback(RollbackResponse.newBuilder().setError(refused))
-                        .build());
+                command.respond(RegionResponse.newBuilder()
+                        .setRollback(RollbackResponse.newBuilder().setError(refused)));
                 return;
             }
             long committedTs = MvccCommands.rollback(store.data(), key.key(), request.getStartTs(), writes);
             if (committedTs > 0) {
-                command.answer.accept(RegionResponse.newBuilder()
-                        .setRollback(RollbackResponse.newBuilder().setCommittedTs(committedTs))
-                        .build());
+                command.respond(RegionResponse.newBuilder()
+                        .setRollback(RollbackResponse.newBuilder().setCommittedTs(committedTs)));
                 return;
             }
         }
@@ -397,9 +389,7 @@ public final class CommandExecutor {
                 request.getStartTs(),
                 keys,
                 writes,
-                RegionResponse.newBuilder()
-                        .setRollback(RollbackResponse.getDefaultInstance())
-                        .build());
+                RegionResponse.newBuilder().setRollback(RollbackResponse.getDefaultInstance()));
     }
 
     private void checkStatus(PendingCommand command, CheckStatusRequest request) {
@@ -432,7 +422,7 @@ public final class CommandExecutor {
                 request.getStartTs(),
                 keys,
                 writes,
-                RegionResponse.newBuilder().setCheckStatus(answer).build());
+                RegionResponse.newBuilder().setCheckStatus(answer));
     }
 
     private void heartbeat(PendingCommand command, HeartbeatRequest request) {
@@ -450,7 +440,7 @@ public final class CommandExecutor {
                 request.getStartTs(),
                 keys,
                 writes,
-                RegionResponse.newBuilder().setHeartbeat(answer).build());
+                RegionResponse.newBuilder().setHeartbeat(answer));
     }
 
     /**
@@ -501,9 +491,8 @@ public final class CommandExecutor {
                 KeyError error = MvccCommands.commit(
                         store.data(), key.key(), request.getStartTs(), request.getCommitTs(), writes);
                 if (error != null) {
-                    command.answer.accept(RegionResponse.newBuilder()
-                            .setResolveLock(ResolveLockResponse.newBuilder().setError(error))
-                            .build());
+                    command.respond(RegionResponse.newBuilder()
+                            .setResolveLock(ResolveLockResponse.newBuilder().setError(error)));
                     return;
                 }
             }
@@ -513,9 +502,7 @@ public final class CommandExecutor {
                 request.getStartTs(),
                 keys,
                 writes,
-                RegionResponse.newBuilder()
-                        .setResolveLock(ResolveLockResponse.getDefaultInstance())
-                        .build());
+                RegionResponse.newBuilder().setResolveLock(ResolveLockResponse.getDefaultInstance()));
     }
 
     // ---- dropped ranges and fences ---------------------------------------------------------------------------------
@@ -569,9 +556,8 @@ public final class CommandExecutor {
                 ? txn.memoryLocks.anyWithPrefix(fence.getPrefix().toByteArray(), !request.getUnlessLocked())
                 : null;
         if (locked != null) {
-            command.answer.accept(RegionResponse.newBuilder()
-                    .setRaiseFence(RaiseFenceResponse.newBuilder().setLocked(locked))
-                    .build());
+            command.respond(RegionResponse.newBuilder()
+                    .setRaiseFence(RaiseFenceResponse.newBuilder().setLocked(locked)));
             return;
         }
         if (request.getDryRun()) {

@@ -235,7 +235,7 @@ final class LockCommands {
     }
 
     private static void answerLocks(PendingCommand command, LockKeysResponse.Builder answer) {
-        command.answer.accept(RegionResponse.newBuilder().setLockKeys(answer).build());
+        command.respond(RegionResponse.newBuilder().setLockKeys(answer));
     }
 
     void unlock(PendingCommand command, UnlockKeysRequest request) {

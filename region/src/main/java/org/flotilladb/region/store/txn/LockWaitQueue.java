@@ -109,9 +109,8 @@ final class LockWaitQueue {
     }
 
     private static void answerReplaced(PendingCommand command) {
-        command.answer.accept(RegionResponse.newBuilder()
-                .setLockKeys(LockKeysResponse.newBuilder().setAskedAgain(true))
-                .build());
+        command.respond(RegionResponse.newBuilder()
+                .setLockKeys(LockKeysResponse.newBuilder().setAskedAgain(true)));
     }
 
     RegionLeader leader() {

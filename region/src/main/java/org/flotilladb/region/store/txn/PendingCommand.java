@@ -51,6 +51,10 @@ public final class PendingCommand {
         this.arrivedNs = arrivedNs;
     }
 
+    void respond(RegionResponse.Builder response) {
+        answer.accept(response.build());
+    }
+
     /** Whether the last wait of the command was for the lock of a transaction. */
     boolean hasWaitedForLock() {
         return wait != null;

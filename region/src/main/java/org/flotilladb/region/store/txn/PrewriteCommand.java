@@ -103,7 +103,7 @@ final class PrewriteCommand {
 
     /** Sends the response as it is. */
     private boolean end() {
-        command.answer.accept(RegionResponse.newBuilder().setPrewrite(answer).build());
+        command.respond(RegionResponse.newBuilder().setPrewrite(answer));
         return false;
     }
 
@@ -387,8 +387,7 @@ final class PrewriteCommand {
             txn.waitQueue.park(
                     command, refusal.getErrors(0).getLocked().getKey().toByteArray(), lookNs);
         } else {
-            command.answer.accept(
-                    RegionResponse.newBuilder().setPrewrite(refusal).build());
+            command.respond(RegionResponse.newBuilder().setPrewrite(refusal));
         }
     }
 }

@@ -17,6 +17,7 @@ import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEpoch;
+import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.StoreRecord;
@@ -229,7 +230,7 @@ class MembersCheckTest {
         assertEquals(0, transfersIn(60), "all disks are fast again");
 
         slowDisks.add(3L);
-        lagging.add(GroupMembership.onStore(members, 1).getId());
+        lagging.add(RegionPeers.onStore(members, 1).getId());
         assertEquals(1, transfersIn(60));
         assertEquals(2, leaderStore());
     }

@@ -60,7 +60,7 @@ final class StoresOnDisk {
             disks.add(data);
             LogStore log = new RocksLogStore(data(directory, i).resolveSibling("log"));
             disks.add(log);
-            SimNode node = new SimNode(time, address, 0, 1, 0);
+            SimNode node = new SimNode(time, 0, 1, 0);
             Store store = new Store(
                     StoreSettings.of(i, addresses, GroupSettings.DEFAULT, false).withChecks(checks),
                     node,
@@ -75,7 +75,7 @@ final class StoresOnDisk {
             stores.add(store);
             store.start();
         }
-        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        SimNode node = new SimNode(time, 0, 1, 0);
         client = new TransactionClient(
                 ClientSettings.of(addresses), new ClientEnvironment(node, node, new SeededRandom(99), transport, null));
         run(3000);

@@ -184,15 +184,6 @@ public final class NodeHandshake implements HandshakePolicy {
     /** The handshake of clients in this process: they belong to the cluster of the node. */
     public HandshakePolicy ofClients() {
         return new HandshakePolicy() {
-            @Override
-            public Handshake own() {
-                return CLIENT.own();
-            }
-
-            @Override
-            public String rejectionReason(Handshake remote) {
-                return HandshakePolicy.otherProtocol(remote);
-            }
 
             @Override
             public Failure checkCluster(String address, Handshake remote) {

@@ -11,7 +11,7 @@ import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
  * there were none. The next start leaves the damaged files behind. Until then RocksDB does not compact them. Runs on
  * the Store's thread.
  */
-public final class CorruptionRestart implements AutoCloseable {
+public final class CorruptionRestart extends TimedMonitor {
     private static final long CHECK_INTERVAL_NS = 1_000_000_000L;
     /**
      * The Store learns shortly after the damage which replicas it affects. The restart waits for this number of checks
@@ -19,7 +19,6 @@ public final class CorruptionRestart implements AutoCloseable {
      */
     private static final int CHECKS_WITHOUT_DAMAGE = 5;
 
-    private final Scheduler scheduler;
     private final BooleanSupplier hasDamage;
     private final Path database;
     private final Consumer<String> fatal;
@@ -28,28 +27,15 @@ public final class CorruptionRestart implements AutoCloseable {
 
     private int checksWithoutDamage;
     private volatile boolean restartWanted;
-    private volatile boolean closed;
 
-    private CorruptionRestart(Scheduler scheduler, BooleanSupplier hasDamage, Path database, Consumer<String> fatal) {
-        this.scheduler = scheduler;
+    /** @param hasDamage whether a replica of the Store is damaged and has not been replaced yet */
+    public CorruptionRestart(Scheduler scheduler, BooleanSupplier hasDamage, Path database, Consumer<String> fatal) {
+        super(scheduler);
         this.hasDamage = hasDamage;
         this.database = database;
         this.fatal = fatal;
         restartHelps = !DatabaseRepair.isNoted(database);
-    }
-
-    /** @param hasDamage whether a replica of the Store is damaged and has not been replaced yet */
-    public static CorruptionRestart watch(
-            Scheduler scheduler, BooleanSupplier hasDamage, Path database, Consumer<String> fatal) {
-        CorruptionRestart monitor = new CorruptionRestart(scheduler, hasDamage, database, fatal);
-        monitor.scheduleCheck();
-        return monitor;
-    }
-
-    private void scheduleCheck() {
-        if (!closed) {
-            scheduler.schedule(CHECK_INTERVAL_NS, this::check);
-        }
+        later(CHECK_INTERVAL_NS, this::check);
     }
 
     private void check() {
@@ -61,17 +47,12 @@ public final class CorruptionRestart implements AutoCloseable {
             restartWanted = true;
             fatal.accept("Files of this node are damaged, and its replicas do not need them.");
         } else {
-            scheduleCheck();
+            later(CHECK_INTERVAL_NS, this::check);
         }
     }
 
     /** Whether this monitor has stopped the node. */
     public boolean isRestartWanted() {
         return restartWanted;
-    }
-
-    @Override
-    public void close() {
-        closed = true;
     }
 }

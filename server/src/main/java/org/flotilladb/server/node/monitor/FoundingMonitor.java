@@ -6,37 +6,25 @@ import java.util.function.Consumer;
 import org.flotilladb.region.runtime.Scheduler;
 
 /** Reports which nodes a new cluster waits for, until the cluster has started. */
-public final class FoundingMonitor implements AutoCloseable {
-    private final Scheduler scheduler;
+public final class FoundingMonitor extends TimedMonitor {
     private final long intervalNs;
     private final BooleanSupplier hasStarted;
     private final MissingNodes missing;
     private final Consumer<String> notice;
     private volatile List<String> reported = List.of();
-    private volatile boolean closed;
 
-    private FoundingMonitor(
+    public FoundingMonitor(
             Scheduler scheduler,
             long intervalMs,
             BooleanSupplier hasStarted,
             MissingNodes missing,
             Consumer<String> notice) {
-        this.scheduler = scheduler;
+        super(scheduler);
         this.intervalNs = intervalMs * 1_000_000;
         this.hasStarted = hasStarted;
         this.missing = missing;
         this.notice = notice;
-    }
-
-    public static FoundingMonitor watch(
-            Scheduler scheduler,
-            long intervalMs,
-            BooleanSupplier hasStarted,
-            MissingNodes missing,
-            Consumer<String> notice) {
-        FoundingMonitor watch = new FoundingMonitor(scheduler, intervalMs, hasStarted, missing, notice);
-        watch.scheduleCheck();
-        return watch;
+        scheduleCheck();
     }
 
     /**
@@ -48,8 +36,8 @@ public final class FoundingMonitor implements AutoCloseable {
     }
 
     private void scheduleCheck() {
-        if (!closed && !hasStarted.getAsBoolean()) {
-            scheduler.schedule(intervalNs, () -> missing.find().thenAccept(found -> report(found.missing())));
+        if (!hasStarted.getAsBoolean()) {
+            later(intervalNs, () -> missing.find().thenAccept(found -> report(found.missing())));
         }
     }
 
@@ -57,15 +45,10 @@ public final class FoundingMonitor implements AutoCloseable {
     private void report(List<String> now) {
         boolean isNew = !now.isEmpty() && !now.equals(reported);
         reported = now;
-        if (isNew && !closed && !hasStarted.getAsBoolean()) {
+        if (isNew && !isClosed() && !hasStarted.getAsBoolean()) {
             notice.accept("The new cluster waits for " + String.join(" and ", now)
                     + ": it starts when all nodes of --peers run.");
         }
         scheduleCheck();
-    }
-
-    @Override
-    public void close() {
-        closed = true;
     }
 }

@@ -17,7 +17,7 @@ import org.flotilladb.server.node.monitor.MissingNodes.Found;
  * Reports the nodes that do not answer for a while, and whether this node still reaches a majority of its cluster. Each loss and each
  * return is reported once. Keeps what it found last, for requests for the status of this node.
  */
-public final class MajorityMonitor implements AutoCloseable {
+public final class MajorityMonitor extends TimedMonitor {
     /** The first check runs early, so that the status is complete soon after the start. */
     private static final long FIRST_CHECK_NS = 1_000_000_000L;
     /**
@@ -30,7 +30,6 @@ public final class MajorityMonitor implements AutoCloseable {
     /** Much longer than an election. */
     private static final long MAX_SILENT_MS = 20_000;
 
-    private final Scheduler scheduler;
     private final long intervalNs;
     private final LongSupplier placementSilentMs;
     private final Supplier<CompletableFuture<List<String>>> others;
@@ -46,7 +45,6 @@ public final class MajorityMonitor implements AutoCloseable {
     private final TreeSet<String> reported = new TreeSet<>();
     private boolean lost;
     private volatile Found last = new Found(List.of(), new TreeMap<>());
-    private volatile boolean closed;
 
     /**
      * @param intervalMs the pause between two checks
@@ -62,7 +60,7 @@ public final class MajorityMonitor implements AutoCloseable {
             Supplier<CompletableFuture<List<String>>> others,
             Function<Collection<String>, CompletableFuture<Found>> find,
             Consumer<String> log) {
-        this.scheduler = scheduler;
+        super(scheduler);
         this.intervalNs = intervalMs * 1_000_000;
         this.placementSilentMs = placementSilentMs;
         this.others = others;
@@ -77,14 +75,12 @@ public final class MajorityMonitor implements AutoCloseable {
     }
 
     private void scheduleCheck(long pauseNs) {
-        if (!closed) {
-            scheduler.schedule(
-                    pauseNs,
-                    () -> others.get()
-                            .thenCompose(find)
-                            .thenAccept(this::check)
-                            .whenComplete((done, failure) -> scheduleCheck(intervalNs)));
-        }
+        later(
+                pauseNs,
+                () -> others.get()
+                        .thenCompose(find)
+                        .thenAccept(this::check)
+                        .whenComplete((done, failure) -> scheduleCheck(intervalNs)));
     }
 
     /** The result of the last check. */
@@ -96,7 +92,7 @@ public final class MajorityMonitor implements AutoCloseable {
         last = found;
         missed.keySet().retainAll(found.reasons().keySet());
         found.reasons().keySet().forEach(address -> missed.merge(address, 1, Integer::sum));
-        if (closed) {
+        if (isClosed()) {
             return;
         }
         boolean silent = placementSilentMs.getAsLong() >= MAX_SILENT_MS;
@@ -152,10 +148,5 @@ public final class MajorityMonitor implements AutoCloseable {
 
     private static String missing(Found found) {
         return ": no answer from " + String.join(" and ", found.missing());
-    }
-
-    @Override
-    public void close() {
-        closed = true;
     }
 }

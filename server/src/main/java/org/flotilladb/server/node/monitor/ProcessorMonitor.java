@@ -8,23 +8,20 @@ import org.flotilladb.region.runtime.Scheduler;
  * Reads once a second how busy the processors are: those of the machine, or the quota of a container. So nodes that share
  * their processors are never idle while one of them is saturated. The JVM reads files for this, which the loop must not wait for.
  */
-public final class ProcessorMonitor implements AutoCloseable {
+public final class ProcessorMonitor extends TimedMonitor {
     private static final long INTERVAL_NS = 1_000_000_000L;
 
-    private final Scheduler scheduler;
     private volatile int percent = -1;
-    private volatile boolean closed;
 
     public ProcessorMonitor(Scheduler scheduler) {
-        this.scheduler = scheduler;
-        scheduler.schedule(INTERVAL_NS, this::read);
+        super(scheduler);
+        later(INTERVAL_NS, this::read);
     }
 
     private void read() {
-        if (!closed
-                && ModuleLayer.boot().findModule("jdk.management").isPresent()
+        if (ModuleLayer.boot().findModule("jdk.management").isPresent()
                 && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
-            scheduler.schedule(INTERVAL_NS, this::read);
+            later(INTERVAL_NS, this::read);
             double load = system.getCpuLoad();
             percent = load >= 0 ? (int) (100 * load) : -1;
         }
@@ -33,10 +30,5 @@ public final class ProcessorMonitor implements AutoCloseable {
     /** Negative if the JVM does not know it. Any thread. */
     public int percent() {
         return percent;
-    }
-
-    @Override
-    public void close() {
-        closed = true;
     }
 }

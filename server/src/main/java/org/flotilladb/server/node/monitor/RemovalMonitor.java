@@ -8,40 +8,24 @@ import org.flotilladb.region.store.Store;
  * Reports that a drained node may be stopped, and stops a node that its cluster has removed or whose directory is a
  * copy. Runs on the Store's thread.
  */
-public final class RemovalMonitor implements AutoCloseable {
+public final class RemovalMonitor extends TimedMonitor {
     private static final long CHECK_INTERVAL_NS = 500_000_000L;
 
-    private final Scheduler scheduler;
     private final Store store;
     private final Consumer<String> notice;
     private final Consumer<String> fatal;
     private boolean reported;
-    private volatile boolean closed;
 
-    private RemovalMonitor(Scheduler scheduler, Store store, Consumer<String> notice, Consumer<String> fatal) {
-        this.scheduler = scheduler;
+    public RemovalMonitor(Scheduler scheduler, Store store, Consumer<String> notice, Consumer<String> fatal) {
+        super(scheduler);
         this.store = store;
         this.notice = notice;
         this.fatal = fatal;
-    }
-
-    public static RemovalMonitor watch(
-            Scheduler scheduler, Store store, Consumer<String> notice, Consumer<String> fatal) {
-        RemovalMonitor monitor = new RemovalMonitor(scheduler, store, notice, fatal);
-        monitor.scheduleCheck();
-        return monitor;
-    }
-
-    private void scheduleCheck() {
-        if (!closed) {
-            scheduler.schedule(CHECK_INTERVAL_NS, this::check);
-        }
+        later(CHECK_INTERVAL_NS, this::check);
     }
 
     private void check() {
-        if (closed) {
-            return;
-        }
+
         if (store.hasLeft()) {
             fatal.accept("Store " + Long.toHexString(store.storeId())
                     + " has left the cluster, and its data directory cannot be used again. To add the node again,"
@@ -58,11 +42,6 @@ public final class RemovalMonitor implements AutoCloseable {
             notice.accept("This node is drained. It holds no replicas and may be stopped permanently.");
         }
         reported = store.isDrained();
-        scheduleCheck();
-    }
-
-    @Override
-    public void close() {
-        closed = true;
+        later(CHECK_INTERVAL_NS, this::check);
     }
 }

@@ -96,7 +96,7 @@ class CorruptionRestartTest {
     }
 
     private CorruptionRestart watch() {
-        return CorruptionRestart.watch(checks, () -> hasDamage, database, ends::add);
+        return new CorruptionRestart(checks, () -> hasDamage, database, ends::add);
     }
 
     private void noteDamage() throws IOException {

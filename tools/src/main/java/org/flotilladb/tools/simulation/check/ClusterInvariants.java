@@ -18,6 +18,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.simulated.FaultCounts;
 import org.flotilladb.region.simulated.SimLogStore;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /**
@@ -254,7 +255,7 @@ public final class ClusterInvariants {
         model.fences(peer.groupId(), peer.appliedIndex()).forEach((prefix, timestamp) -> {
             Fence fence =
                     Fence.newBuilder().setPrefix(prefix).setTimestamp(timestamp).build();
-            boolean concerns = WorkloadKeys.isWithin(prefix.toByteArray(), peer.region())
+            boolean concerns = RegionData.contains(peer.region(), prefix.toByteArray())
                     || peer.region().getStart().startsWith(prefix);
             if (concerns && !RegionRecords.hasHadFence(peer.region(), fence)) {
                 broken("node " + node + ", Region " + peer.groupId() + " has lost a fence: " + fence);

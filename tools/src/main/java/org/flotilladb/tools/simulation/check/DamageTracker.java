@@ -51,11 +51,6 @@ public final class DamageTracker {
         corruptedByNode.computeIfAbsent(node, n -> new TreeSet<>()).add(regionId);
     }
 
-    /** Called when the damaged replicas of a node were repaired or replaced. */
-    void repaired(int node) {
-        metByNode.remove(node);
-    }
-
     /**
      * Checks the quarantined replicas of a node.
      *

@@ -3,9 +3,11 @@ package org.flotilladb.tools.simulation.check;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.flotilladb.proto.Fence;
@@ -298,17 +300,10 @@ final class ReplicaModel {
 
     /** The number of rows in a Store. */
     static long countRows(KvStore data) {
-        long rows = 0;
-        for (KvStore.Family family : KvStore.Family.values()) {
-            if (family == KvStore.Family.META) {
-                continue;
-            }
-            try (KvCursor cursor = data.cursor(family, new byte[0], null)) {
-                for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                    rows++;
-                }
-            }
+        LongAdder rows = new LongAdder();
+        for (KvStore.Family family : EnumSet.complementOf(EnumSet.of(KvStore.Family.META))) {
+            data.forEach(family, new byte[0], null, cursor -> rows.increment());
         }
-        return rows;
+        return rows.sum();
     }
 }

@@ -2,12 +2,10 @@ package org.flotilladb.tools.simulation.check;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.flotilladb.proto.Region;
 
 /**
  * The keys and values of the workload. A branch is a key prefix with accounts, slots (rows that are inserted and
@@ -115,12 +113,6 @@ public final class WorkloadKeys {
 
     public static String history(int branch, long uid) {
         return branch(branch) + String.format("h%08d", uid);
-    }
-
-    public static boolean isWithin(byte[] key, Region region) {
-        return Arrays.compareUnsigned(region.getStart().toByteArray(), key) <= 0
-                && (region.getEnd().isEmpty()
-                        || Arrays.compareUnsigned(key, region.getEnd().toByteArray()) < 0);
     }
 
     public static char kind(String key) {

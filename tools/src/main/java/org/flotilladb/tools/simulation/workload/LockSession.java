@@ -3,13 +3,10 @@ package org.flotilladb.tools.simulation.workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.runtime.Scheduler.Cancellable;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle.Locker;
@@ -18,61 +15,36 @@ import org.flotilladb.tools.simulation.workload.DeadlockOracle.Locker;
  * A session that locks several rows of different Regions in random order, with a long timeout, and then increments each
  * one. Only such sessions use these rows.
  */
-public final class LockSession {
+public final class LockSession extends SessionLoop {
     static final long LOCK_WAIT_MS = 5000;
-    private static final long MS = 1_000_000L;
 
-    private final TransactionClient client;
-    private final SimNode node;
-    private final RandomSource random;
     private final DeadlockOracle judge;
-    private Cancellable timer = () -> {};
-    private boolean stopped;
-    private boolean busy;
 
     public LockSession(TransactionClient client, SimNode node, RandomSource random, DeadlockOracle judge) {
-        this.client = client;
-        this.node = node;
-        this.random = random;
+        super(client, node, random);
         this.judge = judge;
     }
 
-    public void start() {
-        stopped = false;
-        timer.cancel();
-        pause();
+    @Override
+    long drawPauseNs() {
+        return (20 + random.nextInt(300)) * MS;
     }
 
-    public void stop() {
-        stopped = true;
-    }
-
-    public boolean busy() {
-        return busy && !node.dead();
-    }
-
-    private void pause() {
-        timer = node.schedule((20 + random.nextInt(300)) * MS, () -> {
-            if (stopped) {
-                return;
-            }
-            busy = true;
-            Transaction transaction = client.begin(true);
-            Locker locker = judge.begins(transaction, node);
-            lock(locker, new ArrayList<>(judge.rows()), 2 + random.nextInt(2))
-                    .thenCompose(done -> {
-                        judge.commits(locker);
-                        return transaction.commit();
-                    })
-                    .whenComplete((done, failure) -> {
-                        if (!node.dead()) {
-                            transaction.rollback();
-                            judge.ends(locker, failure == null ? null : why(failure));
-                            busy = false;
-                            pause();
-                        }
-                    });
-        });
+    @Override
+    CompletableFuture<?> next() {
+        Transaction transaction = client.begin(true);
+        Locker locker = judge.begins(transaction, node);
+        return lock(locker, new ArrayList<>(judge.rows()), 2 + random.nextInt(2))
+                .thenCompose(done -> {
+                    judge.commits(locker);
+                    return transaction.commit();
+                })
+                .whenComplete((done, failure) -> {
+                    if (!node.dead()) {
+                        transaction.rollback();
+                        judge.ends(locker, failure == null ? null : ClientException.of(failure));
+                    }
+                });
     }
 
     private CompletableFuture<Void> lock(Locker locker, List<String> rows, int count) {
@@ -85,30 +57,14 @@ public final class LockSession {
                 .lock(WorkloadKeys.bytes(row), LOCK_WAIT_MS)
                 .whenComplete((value, failure) -> {
                     if (!node.dead()) {
-                        judge.responded(locker, failure == null ? null : why(failure));
+                        judge.responded(locker, failure == null ? null : ClientException.of(failure));
                     }
                 })
                 .thenCompose(value -> {
                     long before = value == null ? 0 : Long.parseLong(WorkloadKeys.text(value));
                     locker.transaction().put(WorkloadKeys.bytes(row), WorkloadKeys.bytes(String.valueOf(before + 1)));
-                    return think();
+                    return node.sleep(random.nextInt(60) * MS);
                 })
                 .thenCompose(done -> lock(locker, rows, count - 1));
-    }
-
-    private CompletableFuture<Void> think() {
-        CompletableFuture<Void> thought = new CompletableFuture<>();
-        node.schedule(random.nextInt(60) * MS, () -> thought.complete(null));
-        return thought;
-    }
-
-    private static ClientException why(Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return cause instanceof ClientException known
-                ? known
-                : new ClientException(FailureKind.INTERNAL, String.valueOf(cause));
     }
 }

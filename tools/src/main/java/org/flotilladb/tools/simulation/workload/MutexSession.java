@@ -7,7 +7,6 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.runtime.Scheduler.Cancellable;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 
@@ -16,21 +15,14 @@ import org.flotilladb.tools.simulation.check.WorkloadKeys;
  * client writes only its own cell, and the count is the highest cell. So nothing but the lock keeps two clients from committing
  * the same number. Sometimes the session moves the locked row to a new table instead, as ALTER TABLE does.
  */
-public final class MutexSession {
+public final class MutexSession extends SessionLoop {
     private static final long LOCK_WAIT_MS = 5000;
     private static final long FENCE_WAIT_MS = 200;
-    private static final long MS = 1_000_000L;
     private static final String CELLS = WorkloadKeys.branch(1) + "kc";
 
-    private final TransactionClient client;
-    private final SimNode node;
-    private final RandomSource random;
     private final MutexOracle judge;
     private final List<byte[]> cells;
     private final byte[] ownCell;
-    private Cancellable timer = () -> {};
-    private boolean stopped;
-    private boolean busy;
 
     /** @param names of all clients */
     public MutexSession(
@@ -40,43 +32,21 @@ public final class MutexSession {
             MutexOracle judge,
             String name,
             List<String> names) {
-        this.client = client;
-        this.node = node;
-        this.random = random;
+        super(client, node, random);
         this.judge = judge;
         this.cells =
                 names.stream().map(each -> WorkloadKeys.bytes(CELLS + each)).toList();
         this.ownCell = WorkloadKeys.bytes(CELLS + name);
     }
 
-    public void start() {
-        stopped = false;
-        timer.cancel();
-        pause();
+    @Override
+    long drawPauseNs() {
+        return (20 + random.nextInt(600)) * MS;
     }
 
-    public void stop() {
-        stopped = true;
-    }
-
-    public boolean busy() {
-        return busy && !node.dead();
-    }
-
-    private void pause() {
-        timer = node.schedule((20 + random.nextInt(600)) * MS, () -> {
-            if (stopped) {
-                return;
-            }
-            busy = true;
-            boolean alters = random.nextInt(8) == 0 && judge.announce(node);
-            var unused = (alters ? alterTable() : useLock()).whenComplete((done, failure) -> {
-                if (!node.dead()) {
-                    busy = false;
-                    pause();
-                }
-            });
-        });
+    @Override
+    CompletableFuture<?> next() {
+        return random.nextInt(8) == 0 && judge.announce(node) ? alterTable() : useLock();
     }
 
     private CompletableFuture<?> alterTable() {
@@ -165,8 +135,6 @@ public final class MutexSession {
     }
 
     private CompletableFuture<Void> think() {
-        CompletableFuture<Void> thought = new CompletableFuture<>();
-        node.schedule(random.nextInt(random.nextInt(4) == 0 ? 400 : 60) * MS, () -> thought.complete(null));
-        return thought;
+        return node.sleep(random.nextInt(random.nextInt(4) == 0 ? 400 : 60) * MS);
     }
 }

@@ -22,7 +22,6 @@ final class NewestReadWork {
     private static final int MAX_STATEMENTS = 30;
     private static final int MAX_BRANCHES = 4;
     private static final int PAGE_ROWS = 200;
-    private static final int PAGE_BYTES = 1 << 20;
     private static final int MAX_BETWEEN_STATEMENTS_NS = 60_000_000;
     private static final int MAX_BETWEEN_READS_NS = 50_000_000;
     private static final int MAX_WAKE_UP_NS = 2_000_000;
@@ -122,7 +121,7 @@ final class NewestReadWork {
 
     /** Reads one key and then all keys. The results must agree, although other transactions may write in between. */
     private CompletableFuture<Void> readTwice(Transaction t, List<Integer> branches, TreeMap<String, String> rows) {
-        int keyBranch = branches.get(random.nextInt(branches.size()));
+        int keyBranch = random.pick(branches);
         // A balance that changes, or the history row of a transaction that may be running.
         String key = random.nextInt(2) == 0
                 ? WorkloadKeys.account(keyBranch, random.nextInt(WorkloadKeys.ACCOUNTS))
@@ -165,7 +164,7 @@ final class NewestReadWork {
     private CompletableFuture<Void> scan(Transaction t, int branch, boolean reverse, TreeMap<String, String> rows) {
         byte[] start = WorkloadKeys.bytes(WorkloadKeys.account(branch, 0));
         byte[] end = WorkloadKeys.bytes(WorkloadKeys.branch(branch) + "i");
-        return retried(t, () -> SessionReads.scan(t, start, end, reverse, PAGE_ROWS, PAGE_BYTES, rows));
+        return retried(t, () -> SessionReads.scan(t, start, end, reverse, PAGE_ROWS, rows));
     }
 
     /** Repeats a read when its obstacle has ended, on the thread of the session like the driver. */
@@ -180,8 +179,6 @@ final class NewestReadWork {
     }
 
     private CompletableFuture<Void> pause(int maxNs) {
-        CompletableFuture<Void> over = new CompletableFuture<>();
-        node.schedule(random.nextInt(maxNs), () -> over.complete(null));
-        return over;
+        return node.sleep(random.nextInt(maxNs));
     }
 }

@@ -17,7 +17,6 @@ import org.flotilladb.tools.simulation.workload.SimHistory.Op;
  */
 final class SerializableWork {
     private static final int PAGE_ROWS = 50;
-    private static final int PAGE_BYTES = 1 << 20;
 
     private final RandomSource random;
     private final SimHistory history;
@@ -65,15 +64,13 @@ final class SerializableWork {
                 .get(random.nextInt(WorkloadKeys.reservedTogether().size()));
         boolean reverse = random.nextInt(2) == 0;
         boolean moves = random.nextInt(3) == 0;
-        String key = WorkloadKeys.reservation(
-                branches.get(random.nextInt(branches.size())), random.nextInt(WorkloadKeys.RESERVATION_KEYS));
+        String key = WorkloadKeys.reservation(random.pick(branches), random.nextInt(WorkloadKeys.RESERVATION_KEYS));
         TreeMap<String, String> found = new TreeMap<>();
         CompletableFuture<Void> scanned = CompletableFuture.completedFuture(null);
         for (int branch : branches) {
             byte[] start = WorkloadKeys.bytes(WorkloadKeys.branch(branch) + "q");
             byte[] end = WorkloadKeys.bytes(WorkloadKeys.branch(branch) + "r");
-            scanned = scanned.thenCompose(
-                    done -> SessionReads.scan(t, start, end, reverse, PAGE_ROWS, PAGE_BYTES, found));
+            scanned = scanned.thenCompose(done -> SessionReads.scan(t, start, end, reverse, PAGE_ROWS, found));
         }
         return scanned.thenCompose(done -> {
             if (found.size() > 1) {

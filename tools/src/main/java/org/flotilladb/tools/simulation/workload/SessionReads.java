@@ -152,26 +152,19 @@ public final class SessionReads {
 
     CompletableFuture<Void> scan(
             Transaction t, byte[] start, byte[] end, boolean reverse, TreeMap<String, String> rows) {
-        return scan(t, start, end, reverse, 200, PAGE_BYTES, rows);
+        return scan(t, start, end, reverse, 200, rows);
     }
 
     public static CompletableFuture<Void> scan(
-            Transaction t,
-            byte[] start,
-            byte[] end,
-            boolean reverse,
-            int pageRows,
-            int pageBytes,
-            TreeMap<String, String> rows) {
-        return t.scan(start, end, reverse, pageRows, pageBytes).thenCompose(page -> {
+            Transaction t, byte[] start, byte[] end, boolean reverse, int pageRows, TreeMap<String, String> rows) {
+
+        return t.scan(start, end, reverse, pageRows, PAGE_BYTES).thenCompose(page -> {
             take(page, rows);
             byte[] next = page.resumeKey();
             if (next == null) {
                 return DONE;
             }
-            return reverse
-                    ? scan(t, start, next, true, pageRows, pageBytes, rows)
-                    : scan(t, next, end, false, pageRows, pageBytes, rows);
+            return reverse ? scan(t, start, next, true, pageRows, rows) : scan(t, next, end, false, pageRows, rows);
         });
     }
 

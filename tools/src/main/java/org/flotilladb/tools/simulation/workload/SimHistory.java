@@ -91,7 +91,6 @@ public final class SimHistory {
     private Consumer<Op> acknowledgedTo = op -> {};
 
     private long sequence;
-    private long unknown;
     private long refused;
     private String violation;
 
@@ -132,7 +131,6 @@ public final class SimHistory {
 
     void unknown(Op op, String why) {
         end(op, State.UNKNOWN, why);
-        unknown++;
     }
 
     private void end(Op op, State state, String why) {
@@ -186,10 +184,6 @@ public final class SimHistory {
 
     public int acknowledgedCount() {
         return acknowledged.size();
-    }
-
-    long unknownCount() {
-        return unknown;
     }
 
     public long refusedCount() {

@@ -15,7 +15,6 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.region.runtime.Scheduler.Cancellable;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys.Cell;
@@ -25,18 +24,15 @@ import org.flotilladb.tools.simulation.workload.SimHistory.Op;
  * One session of a simulated client. It runs transactions of all kinds, one after the other, with pauses. Each writing
  * transaction also writes history rows, so that every snapshot shows by itself whether it is complete.
  */
-public final class SimSession {
+public final class SimSession extends SessionLoop {
+    private static final int PAUSE_NS = 120_000_000;
     private static final long LOCK_WAIT_MS = 800;
     private static final long COMMIT_DELAY_NS = 200_000_000L;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    private final TransactionClient client;
-    private final SimNode node;
-    private final RandomSource random;
     private final RandomSource shortcuts;
     private final SimHistory history;
-    private final long pauseNs;
     private final LongSupplier idleNs;
     private final SerializableWork serializable;
     private final SessionReads reads;
@@ -46,9 +42,6 @@ public final class SimSession {
     /** Additional work, or null. */
     private Supplier<CompletableFuture<Void>> externalWork;
 
-    private Cancellable timer;
-    private boolean stopped;
-    private boolean busy;
     private String doing = "nothing yet";
 
     /** The operations of a transaction before its commit. */
@@ -58,18 +51,12 @@ public final class SimSession {
 
     /** @param idleNs the remaining time in which no transaction begins */
     public SimSession(
-            TransactionClient client,
-            SimNode node,
-            RandomSource random,
-            SimHistory history,
-            long pauseNs,
-            LongSupplier idleNs) {
-        this.client = client;
-        this.node = node;
-        this.random = random;
+            TransactionClient client, SimNode node, RandomSource random, SimHistory history, LongSupplier idleNs) {
+
+        super(client, node, random);
         this.shortcuts = random.fork("shortcuts");
         this.history = history;
-        this.pauseNs = pauseNs;
+
         this.idleNs = idleNs;
         this.reads =
                 new SessionReads(client, random, random.fork("the past"), history, this::check, text -> doing = text);
@@ -82,51 +69,26 @@ public final class SimSession {
         externalWork = work;
     }
 
-    public void start() {
-        pause();
-    }
-
-    public void stop() {
-        stopped = true;
-    }
-
-    /** Whether a transaction is running. */
-    public boolean busy() {
-        return busy && !node.dead();
-    }
-
     /** The present or last activity, for the message of a failure. */
     public String doing() {
         return doing;
     }
 
-    public void hurry(int withinNs) {
-        if (!busy && timer != null) {
-            timer.cancel();
-            pause(random.nextInt(withinNs));
-        }
+    @Override
+    long drawPauseNs() {
+        return idleNs.getAsLong() + PAUSE_NS / 4 + random.nextInt(PAUSE_NS);
     }
 
-    private void pause() {
-        pause(idleNs.getAsLong() + pauseNs / 4 + random.nextInt((int) pauseNs));
-    }
-
-    private void pause(long forNs) {
-        timer = node.schedule(forNs, () -> {
-            if (!stopped) {
-                busy = true;
-                next().whenComplete((done, failure) -> {
-                    busy = false;
-                    if (failure != null && !node.dead()) {
-                        history.violated("a session failed: " + failure);
-                    }
-                    pause();
-                });
+    @Override
+    CompletableFuture<?> next() {
+        return anyWork().whenComplete((done, failure) -> {
+            if (failure != null && !node.dead()) {
+                history.violated("a session failed: " + failure);
             }
         });
     }
 
-    private CompletableFuture<Void> next() {
+    private CompletableFuture<Void> anyWork() {
         if (externalWork != null && random.nextInt(4) > 0) {
             doing = "external work";
             return externalWork.get();
@@ -279,11 +241,6 @@ public final class SimSession {
         return text.toString();
     }
 
-    /** Such a transaction writes no history. */
-    private static CompletableFuture<Void> nothing() {
-        return DONE;
-    }
-
     static CompletableFuture<Cell> read(Transaction transaction, Op op, String key) {
         return transaction.get(WorkloadKeys.bytes(key)).thenApply(value -> seen(op, value));
     }
@@ -315,7 +272,7 @@ public final class SimSession {
         String to = WorkloadKeys.account(toBranch, random.nextInt(WorkloadKeys.ACCOUNTS));
         long amount = 1 + random.nextInt(20);
         if (from.equals(to)) {
-            return nothing();
+            return DONE;
         }
         boolean takeBack = random.nextInt(4) == 0;
         List<byte[]> keys = List.of(WorkloadKeys.bytes(from), WorkloadKeys.bytes(to));
@@ -341,7 +298,7 @@ public final class SimSession {
         String to = WorkloadKeys.account(branch(), random.nextInt(WorkloadKeys.ACCOUNTS));
         long amount = 1 + random.nextInt(20);
         if (from.equals(to)) {
-            return nothing();
+            return DONE;
         }
         return t.lock(WorkloadKeys.bytes(from), LOCK_WAIT_MS).thenCompose(first -> {
             Cell source = seen(op, first);
