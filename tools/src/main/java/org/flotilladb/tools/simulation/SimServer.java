@@ -41,7 +41,7 @@ final class SimServer {
     /** A low limit, so that the free space is checked before each write. */
     private static final long RESERVE_BYTES = 2;
     /** The counters of a Store that the report shows, with their names there. */
-    private static final Map<StoreCounter, String> EVENTS = Map.ofEntries(
+    private static final List<Map.Entry<StoreCounter, String>> EVENTS = List.of(
             Map.entry(StoreCounter.OLD_VERSIONS_REMOVED, "version garbage collected"),
             Map.entry(StoreCounter.DROPPED_RANGES_REMOVED, "dropped range removed"),
             Map.entry(StoreCounter.NEWEST_READS_AT_LEADERS, "newest versions read at a leader"),
@@ -344,11 +344,11 @@ final class SimServer {
     /** Adds to the report what the Store has counted since the last call. */
     void countEvents() {
         if (store != null) {
-            EVENTS.forEach((counter, name) -> {
-                long now = store.counters().get(counter);
-                world.faults().add(name, now - counted.getOrDefault(counter, 0L));
-                counted.put(counter, now);
-            });
+            for (Map.Entry<StoreCounter, String> event : EVENTS) {
+                long now = store.counters().get(event.getKey());
+                world.faults().add(event.getValue(), now - counted.getOrDefault(event.getKey(), 0L));
+                counted.put(event.getKey(), now);
+            }
         }
     }
 
