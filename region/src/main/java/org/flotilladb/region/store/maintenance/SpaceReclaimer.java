@@ -146,8 +146,11 @@ public final class SpaceReclaimer {
                 restsUntilTick = ticks + Math.min((ticks - startTick) * REST_FACTOR, MAX_REST_TICKS);
                 if (hasRows && why.isEmpty()) {
                     logFollowsUntilTick = ticks + LOG_FOLLOWS_TICKS;
-                    regions.all().forEach(peer -> peer.load().filesCompacted());
                     regions.disk().check();
+                }
+                // A range that was removed during this pass is still in the files.
+                if (why.isEmpty() && !rows.hasGarbage()) {
+                    regions.all().forEach(peer -> peer.load().filesCompacted());
                 }
                 compactedAt = Math.max(compactedAt, requestedAt);
             });
