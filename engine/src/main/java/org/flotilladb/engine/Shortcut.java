@@ -55,6 +55,8 @@ public enum Shortcut {
     EARLY_VALUES,
     /** A generated key gets its lock after the INSERT. */
     LATER_LOCKS,
+    /** ALTER TABLE changes the layout of its table, and copies no row. */
+    KEPT_ROWS,
     /** The Stores omit rows or columns. */
     FILTER_AT_STORES,
     /** The Stores aggregate rows. */

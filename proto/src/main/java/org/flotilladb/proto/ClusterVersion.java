@@ -82,6 +82,9 @@ public final class ClusterVersion {
     /** Sizes of Regions that the Placement Driver chooses, and merges of Regions with learners. */
     public static final int REGION_SIZES = 8;
 
+    /** Tables whose columns were changed without a copy, and programs for their rows. */
+    public static final int ROW_LAYOUTS = 8;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 8;
 

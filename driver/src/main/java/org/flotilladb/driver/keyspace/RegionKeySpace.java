@@ -28,6 +28,7 @@ import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.TransactionClient;
@@ -198,6 +199,11 @@ public final class RegionKeySpace implements KeySpace {
     public TemporarySpace temporarySpace() {
         TemporarySpace space = client.memory().temporarySpace();
         return space != null ? space : TemporarySpace.unlimited();
+    }
+
+    @Override
+    public boolean allowsRowLayouts() {
+        return client.placement().clusterVersion() >= ClusterVersion.ROW_LAYOUTS;
     }
 
     @Override

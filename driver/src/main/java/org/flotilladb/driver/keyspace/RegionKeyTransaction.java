@@ -253,7 +253,8 @@ final class RegionKeyTransaction implements StatementTransaction {
 
     @Override
     public int programFormat() {
-        return transaction.client().placement().clusterVersion() >= ClusterVersion.INDEX_PROGRAMS ? 3 : 1;
+        long version = transaction.client().placement().clusterVersion();
+        return version >= ClusterVersion.ROW_LAYOUTS ? 4 : version >= ClusterVersion.INDEX_PROGRAMS ? 3 : 1;
     }
 
     @Override

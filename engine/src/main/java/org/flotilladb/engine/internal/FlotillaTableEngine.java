@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal;
 
 import java.util.ArrayList;
+import java.util.List;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
@@ -10,6 +12,7 @@ import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.CatalogTable;
+import org.flotilladb.engine.internal.table.KeptRows;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.TableEngine;
@@ -49,8 +52,12 @@ public final class FlotillaTableEngine implements TableEngine {
         data.tableEngineParams =
                 data.tableEngineParams == null ? new ArrayList<>() : new ArrayList<>(data.tableEngineParams);
         if (data.tableEngineParams.isEmpty()) {
-            data.tableEngineParams.add(
-                    Long.toString(mirror.state(data.session).tableNumbers().next()));
+            List<String> ofTwin = KeptRows.parameters(data, mirror);
+            data.tableEngineParams.addAll(
+                    ofTwin != null
+                            ? ofTwin
+                            : RowLayout.PLAIN.parameters(
+                                    mirror.state(data.session).tableNumbers().next()));
         }
         long physicalId = number(data.tableEngineParams.get(0));
         boolean isMadeAgain = mirror.state(data.session).tableNumbers().tableMade(physicalId);

@@ -38,6 +38,11 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** Whether all nodes can read tables whose columns were changed without a copy. Their sessions and programs need this. */
+    default boolean allowsRowLayouts() {
+        return true;
+    }
+
     /** The absolute path of a {@code file:} database; empty for all others. */
     default String directory() {
         return "";

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -73,8 +74,10 @@ final class CatalogCopy {
      */
     NavigableMap<byte[], byte[]> forDryRun(long tableNumber, long idsAbove) {
         NavigableMap<byte[], byte[]> copy = new TreeMap<>(keys);
-        copy.putAll(changedTables(parameter -> new TableParameter(parameter.table(), 0)));
-        copy.remove(ReleaseBarrier.key(database));
+        copy.putAll(changedTables(parameter -> parameter.withJob(0)));
+        if (!ReleaseBarrier.isForLayouts(get(ReleaseBarrier.key(database)))) {
+            copy.remove(ReleaseBarrier.key(database));
+        }
         copy.remove(CatalogKeys.announcement(database));
         copy.put(CatalogKeys.nextTable(database), StoredNumber.toBytes(tableNumber));
         copy.put(CatalogKeys.droppedIndexes(database), StoredNumber.toBytes(idsAbove));
@@ -83,8 +86,7 @@ final class CatalogCopy {
 
     /** Returns the catalog rows that make the writers of some tables fill the change logs of a job; with 0, end that. */
     Map<byte[], byte[]> rowsWithJob(Collection<Long> tables, long job) {
-        return changedTables(parameter ->
-                tables.contains(parameter.table()) ? new TableParameter(parameter.table(), job) : parameter);
+        return changedTables(parameter -> tables.contains(parameter.table()) ? parameter.withJob(job) : parameter);
     }
 
     private Map<byte[], byte[]> changedTables(UnaryOperator<TableParameter> change) {

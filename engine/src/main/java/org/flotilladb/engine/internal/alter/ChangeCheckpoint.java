@@ -9,7 +9,6 @@ import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.constraint.Constraint;
 import org.h2.util.HasSQL;
@@ -65,6 +64,9 @@ final class ChangeCheckpoint {
     long idsAbove;
 
     boolean allowsMainColumn = true;
+
+    /** False if the job copies its table, although the statement might keep the rows. Not stored: the hidden prefixes show it. */
+    boolean mayKeepRows = true;
 
     /** See {@link ChangePlan#layout}. */
     String layout = "";
@@ -124,7 +126,7 @@ final class ChangeCheckpoint {
     }
 
     ChangeLog changeLog(long table, long job) {
-        return new ChangeLog(database, new TableParameter(table, job));
+        return new ChangeLog(database, table, job);
     }
 
     byte[] toBytes() {
@@ -168,6 +170,8 @@ final class ChangeCheckpoint {
         state.phase = Phase.valueOf(in.text());
         state.nextKey = state.readKey(in);
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
+        state.mayKeepRows = state.hiddenPrefixes.stream()
+                .noneMatch(prefix -> Arrays.equals(prefix, CatalogKeys.tablePrefix(database, state.newTable)));
         state.sequences = read(in, in::block);
         state.foreignKeys = read(in, () -> new ForeignKey(in.text(), in.number()));
         if (format == FORMAT_WITH_REFERENCES) {

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.codec.StoredRow;
+import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
@@ -185,8 +187,18 @@ final class ChangePlan implements AutoCloseable {
         }
         int main = target.getMainIndexColumn();
         return conversion == null
-                ? main == source.mainColumn()
+                ? target.layout().position(main) == source.layout().position(source.mainColumn())
                 : source.mainColumn() != SearchRow.ROWID_INDEX && conversion.copies(source.mainColumn(), main);
+    }
+
+    /** Returns whether the kept rows get a default such as CURRENT_TIMESTAMP. Each dry run would give them another value. */
+    boolean hasChangingDefault() {
+        return source != null
+                && !writesRows()
+                && Stream.of(target.getColumns())
+                        .filter(column -> !source.columns().contains(column.getName()))
+                        .map(Column::getEffectiveDefaultExpression)
+                        .anyMatch(value -> value != null && !value.isConstant());
     }
 
     /** Returns the prefixes of the keys that the job writes. */
@@ -224,6 +236,9 @@ final class ChangePlan implements AutoCloseable {
                     .append(' ');
             IndexColumn.writeColumns(text, index.getIndexColumns(), HasSQL.DEFAULT_SQL_FLAGS);
         }
+        if (!target.layout().isPlain()) {
+            text.append('\n').append(target.layout().parameters(0));
+        }
         if (!newIndexes.isEmpty() && run.textOrder() != null) {
             text.append('\n').append(HexFormat.of().formatHex(run.textOrder()));
         }
@@ -231,6 +246,13 @@ final class ChangePlan implements AutoCloseable {
                 .append(newConstraints.size())
                 .append(" constraints")
                 .toString();
+    }
+
+    /** Decodes a row that the sessions have written, for {@link #convert}. */
+    Row decode(long number, byte[] value, LobStorage lobs) {
+        return writesRows()
+                ? new StoredRow(number, value, source.types(), source.layout(), run.h2(), lobs)
+                : new StoredRow(number, value, target.types(), target.layout(), run.h2(), lobs);
     }
 
     /** Returns a row of the table as it is after the statement. Throws if it violates the new definition. */

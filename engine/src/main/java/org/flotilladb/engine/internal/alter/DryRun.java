@@ -62,7 +62,8 @@ final class DryRun implements AutoCloseable {
             throws SQLException {
         this.databaseId = real.id();
         this.catalog = new CatalogCopy(databaseId, reader);
-        this.space = new ScratchKeySpace(real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove));
+        this.space = new ScratchKeySpace(
+                real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove), state.mayKeepRows);
         this.watcher = new StatementWatcher(state.allowsMainColumn);
         this.database = real.openOn(space, state.statement.urlSettings());
         boolean isOpen = false;

@@ -117,7 +117,7 @@ final class ForeignKeyCheck {
     void checkFormerParents(KeyTransaction reader, List<byte[]> oldRows, LongPredicate isLogged) {
         NavigableMap<byte[], Value[]> byParent = new TreeMap<>(Arrays::compareUnsigned);
         for (byte[] oldRow : oldRows) {
-            Row row = new StoredRow(0, oldRow, parent.types(), session, null);
+            Row row = new StoredRow(0, oldRow, parent.types(), parent.layout(), session, null);
             Value[] values =
                     Arrays.stream(parentColumns).mapToObj(row::getValue).toArray(Value[]::new);
             if (!List.of(values).contains(ValueNull.INSTANCE)) {

@@ -67,6 +67,7 @@ public final class OnlineChanges {
             try (CatalogEdit edit =
                     new CatalogEdit(database, Math.max(1, (deadlineNs - System.nanoTime()) / 1_000_000L))) {
                 CatalogMirror.of(session).state(session).joinApplication(edit.transaction());
+                state.mayKeepRows = database.keySpace().allowsRowLayouts();
                 state.newTable = reserveTable(database);
                 state.idsAbove = new CatalogCopy(database.id(), edit.transaction()).reserveIds();
                 if (!plan(edit, state)) {
@@ -100,6 +101,10 @@ public final class OnlineChanges {
         try (ChangePlan plan = ChangePlan.of(database, edit.transaction(), state)) {
             if (!plan.suitsJob()) {
                 return false;
+            }
+            if (plan.hasChangingDefault()) {
+                state.mayKeepRows = false;
+                return plan(edit, state);
             }
             if (!plan.keepsRowNumbers()) {
                 // The primary key gets an index of its own instead.

@@ -74,7 +74,7 @@ final class RowCopier {
     }
 
     private Row decode(long number, byte[] value) {
-        return new StoredRow(number, value, plan.source().types(), session, lobs);
+        return plan.decode(number, value, lobs);
     }
 
     private byte[] sourceKey(long number) {
@@ -97,7 +97,7 @@ final class RowCopier {
                     transaction,
                     numbers,
                     target::rowKey,
-                    (number, value) -> new StoredRow(number, value, target.types(), session, lobs)));
+                    (number, value) -> new StoredRow(number, value, target.types(), target.layout(), session, lobs)));
         }
         // All old entries go first, because the rows may have exchanged unique values.
         remove(transaction, outdated);

@@ -236,7 +236,7 @@ final class SchemaJob {
             edit.lockJob(job.id());
             plan.run().continueSequences(batches.state().sequences);
             edit.adopt(plan.run(), plan.before(), plan.target().physicalId());
-            if (plan.writesRows()) {
+            if (plan.writesRows() || plan.source().mainColumn() != SearchRow.ROWID_INDEX) {
                 continueRowNumbers(edit.transaction(), plan.target());
             }
             // The log of a copied table is dropped with its other keys.
@@ -254,12 +254,13 @@ final class SchemaJob {
                 table -> edit.drop(batches.state().changeLog(table, job.id()).prefix()));
     }
 
+    /** The numbers of a copy, and those that were values of a dropped primary key, are unknown to the counter of the table. */
     private void continueRowNumbers(KeyTransaction transaction, KeySpaceTable table) {
         byte[] last = KeyBatch.lastKey(transaction, table.rowsPrefix());
         if (last != null && table.getMainIndexColumn() == SearchRow.ROWID_INDEX) {
-            transaction.put(
-                    CatalogKeys.rowNumbers(database.id(), table.physicalId()),
-                    StoredNumber.toBytes(Math.max(0, table.rowNumber(last)) + 1));
+            byte[] key = CatalogKeys.rowNumbers(database.id(), table.physicalId());
+            long next = Math.max(0, table.rowNumber(last)) + 1;
+            transaction.put(key, StoredNumber.toBytes(Math.max(next, StoredNumber.of(transaction.get(key)))));
         }
     }
 

@@ -21,13 +21,15 @@ final class ScratchKeySpace implements KeySpace {
 
     private final KeySpace real;
     private final NavigableMap<byte[], byte[]> keys;
+    private final boolean allowsRowLayouts;
     private final List<byte[]> fences = new ArrayList<>();
     private Predicate<byte[]> isSharedSequence = key -> false;
     private KeyTransaction tables;
     private long epoch = 1;
 
     /** @param keys the content, which the key space changes */
-    ScratchKeySpace(KeySpace real, NavigableMap<byte[], byte[]> keys) {
+    ScratchKeySpace(KeySpace real, NavigableMap<byte[], byte[]> keys, boolean allowsRowLayouts) {
+        this.allowsRowLayouts = allowsRowLayouts;
         this.real = real;
         this.keys = keys;
     }
@@ -77,6 +79,11 @@ final class ScratchKeySpace implements KeySpace {
     @Override
     public void raiseFence(byte[] prefix, long waitMs) {
         fences.add(prefix);
+    }
+
+    @Override
+    public boolean allowsRowLayouts() {
+        return allowsRowLayouts;
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.constraint.Constraint;
@@ -27,6 +28,7 @@ import org.h2.value.TypeInfo;
 record TableShape(
         long number,
         TypeInfo[] types,
+        RowLayout layout,
         List<String> columns,
         Set<String> nullable,
         int mainColumn,
@@ -51,6 +53,7 @@ record TableShape(
         return new TableShape(
                 table.physicalId(),
                 table.types(),
+                table.layout(),
                 columns.stream().map(Column::getName).toList(),
                 columns.stream().filter(Column::isNullable).map(Column::getName).collect(Collectors.toSet()),
                 table.getMainIndexColumn(),

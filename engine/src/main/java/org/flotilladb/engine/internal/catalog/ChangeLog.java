@@ -3,10 +3,9 @@ package org.flotilladb.engine.internal.catalog;
 import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.result.Row;
@@ -33,9 +32,9 @@ public final class ChangeLog {
     private final long job;
     private final byte[] prefix;
 
-    public ChangeLog(long database, TableParameter table) {
-        this.job = table.job();
-        this.prefix = CatalogKeys.changeLog(database, table.table(), job);
+    public ChangeLog(long database, long table, long job) {
+        this.job = job;
+        this.prefix = CatalogKeys.changeLog(database, table, job);
     }
 
     public long job() {
@@ -52,15 +51,15 @@ public final class ChangeLog {
     }
 
     /** Logs a write. A row is null if it does not exist. */
-    public void add(KeyTransaction transaction, Row oldRow, Row newRow) {
+    public void add(KeyTransaction transaction, RowLayout layout, Row oldRow, Row newRow) {
         if (oldRow != null && newRow != null && oldRow.getKey() != newRow.getKey()) {
-            add(transaction, oldRow, null);
-            add(transaction, null, newRow);
+            add(transaction, layout, oldRow, null);
+            add(transaction, layout, null, newRow);
             return;
         }
         RowWriter value = new RowWriter();
         value.number(Math.max(sizeBytes(oldRow), sizeBytes(newRow)));
-        value.block(oldRow == null ? new byte[0] : withoutLobs(oldRow));
+        value.block(oldRow == null ? new byte[0] : layout.encode(withoutLobs(oldRow)));
         byte[] key = new KeyBytes(prefix)
                 .addSigned((oldRow == null ? newRow : oldRow).getKey())
                 .addSigned(ThreadLocalRandom.current().nextLong())
@@ -73,10 +72,10 @@ public final class ChangeLog {
     }
 
     /** The job needs the old row only to find its index entries, and no index contains a LOB. */
-    private static byte[] withoutLobs(Row row) {
+    private static Value[] withoutLobs(Row row) {
         Value[] values = row.getValueList().clone();
         Arrays.setAll(values, i -> values[i] instanceof ValueLob ? ValueNull.INSTANCE : values[i]);
-        return RowCodec.encode(values);
+        return values;
     }
 
     public Entry parse(byte[] key, byte[] value) {

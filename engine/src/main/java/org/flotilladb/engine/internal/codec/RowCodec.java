@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.codec;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.lob.SpooledLob;
@@ -220,7 +222,7 @@ public final class RowCodec {
      * @param lobs reads the LOBs to which the row refers
      */
     public static Value[] decode(byte[] bytes, TypeInfo[] types, CastDataProvider provider, LobStorage lobs) {
-        return new StoredRow(0, bytes, types, provider, lobs).getValueList();
+        return new StoredRow(0, bytes, types, RowLayout.PLAIN, provider, lobs).getValueList();
     }
 
     /** Moves to the first column, and returns the number of columns. */
@@ -236,6 +238,27 @@ public final class RowCodec {
     /** Returns whether a row refers to LOBs. */
     static boolean namesLobs(RowReader in) {
         return in.first() == FORMAT_WITH_STORED_LOBS;
+    }
+
+    /** Returns the LOBs to which a row refers in columns that were dropped. */
+    public static List<StoredLob> droppedLobs(byte[] row, RowLayout layout) {
+        List<StoredLob> lobs = new ArrayList<>();
+        RowReader in = new RowReader(row);
+        int count = namesLobs(in) ? readHead(in) : 0;
+        for (int position = 0; position < count; position++) {
+            if ((in.peek() == (Value.CLOB | STORED) || in.peek() == (Value.BLOB | STORED))
+                    && layout.isUnused(position)) {
+                in.next();
+                lobs.add(readLob(in));
+            } else {
+                skip(in);
+            }
+        }
+        return lobs;
+    }
+
+    private static StoredLob readLob(RowReader in) {
+        return new StoredLob(in.number(), in.number(), in.number(), in.number());
     }
 
     /** Skips one value. */
@@ -373,10 +396,8 @@ public final class RowCodec {
                 return ValueClob.createSmall(in.block());
             case Value.BLOB:
                 return ValueBlob.createSmall(in.block());
-            case Value.CLOB | STORED, Value.BLOB | STORED: {
-                StoredLob lob = new StoredLob(in.number(), in.number(), in.number(), in.number());
-                return lobs.value(valueType & ~STORED, lob);
-            }
+            case Value.CLOB | STORED, Value.BLOB | STORED:
+                return lobs.value(valueType & ~STORED, readLob(in));
             case Value.VARBINARY:
                 return ValueVarbinary.getNoCopy(in.block());
             case Value.BINARY:

@@ -17,21 +17,24 @@ public final class StoredRow extends DefaultRow {
 
     private final RowReader in;
     private final TypeInfo[] types;
+    private final RowLayout layout;
     private final CastDataProvider provider;
     private final LobStorage lobs;
-    /** The number of encoded columns. The table may have more. */
+    /** The number of encoded values. The layout may have more positions. */
     private final int stored;
-    /** The offsets of columns that were skipped. 0: unknown. */
+    /** The offsets of the positions that were skipped. 0: unknown. */
     private int[] offsets;
-    /** The number of columns whose offset or value is known. {@link #reachedOffset} is the offset of the next one. */
+    /** The number of positions whose offset or value is known. {@link #reachedOffset} is the offset of the next one. */
     private int reached;
 
     private int reachedOffset;
 
-    public StoredRow(long number, byte[] bytes, TypeInfo[] types, CastDataProvider provider, LobStorage lobs) {
+    public StoredRow(
+            long number, byte[] bytes, TypeInfo[] types, RowLayout layout, CastDataProvider provider, LobStorage lobs) {
         super(new Value[types.length], MEMORY_CALCULATE);
         this.in = new RowReader(bytes);
         this.types = types;
+        this.layout = layout;
         this.provider = provider;
         this.lobs = lobs;
         this.stored = RowCodec.readHead(in);
@@ -54,27 +57,30 @@ public final class StoredRow extends DefaultRow {
     }
 
     private Value decode(int column) {
+        int position = layout.position(column);
+        TypeInfo type = types[column];
         Value value;
-        if (column >= stored) {
-            value = ValueNull.INSTANCE;
-        } else if (column < reached) {
-            in.moveTo(offsets[column]);
-            value = RowCodec.read(in, types[column], provider, lobs);
+        if (position >= stored) {
+            byte[] encoded = layout.defaultOf(column);
+            value = encoded == null ? ValueNull.INSTANCE : RowCodec.read(new RowReader(encoded), type, provider, lobs);
+        } else if (position < reached) {
+            in.moveTo(offsets[position]);
+            value = RowCodec.read(in, type, provider, lobs);
         } else {
             in.moveTo(reachedOffset);
-            while (reached < column) {
+            while (reached < position) {
                 if (offsets == null) {
-                    offsets = new int[data.length];
+                    offsets = new int[stored];
                 }
                 offsets[reached++] = in.position();
                 RowCodec.skip(in);
             }
-            value = RowCodec.read(in, types[column], provider, lobs);
+            value = RowCodec.read(in, type, provider, lobs);
             reached++;
             reachedOffset = in.position();
         }
-        data[column] = value;
-        return value;
+        data[column] = layout.widened(value, type.getValueType());
+        return data[column];
     }
 
     @Override

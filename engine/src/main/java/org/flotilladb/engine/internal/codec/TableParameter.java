@@ -1,25 +1,32 @@
 package org.flotilladb.engine.internal.codec;
 
 /**
- * The parameter of the table engine, which the catalog stores with each table. A release without change logs cannot
- * parse the parameter of a table that a job changes, so it never writes an unlogged row.
+ * The first parameter of the table engine, which the catalog stores with each table. A release that knows no change logs or no layouts
+ * cannot parse the parameter of a table that has one, so it never writes an unlogged row, and never misreads a row.
  *
  * @param table the number of the table in the key space
+ * @param hasLayout whether the further parameters describe a {@link RowLayout}
  * @param job the job that changes the table, or 0
  */
-public record TableParameter(long table, long job) {
-
+public record TableParameter(long table, boolean hasLayout, long job) {
+    private static final String LAYOUT = " has a layout";
     private static final String JOB = " is changed by job ";
 
     public static TableParameter parse(String text) {
         int at = text.indexOf(JOB);
-        return at < 0
-                ? new TableParameter(Long.parseLong(text), 0)
-                : new TableParameter(
-                        Long.parseLong(text.substring(0, at)), Long.parseLong(text.substring(at + JOB.length())));
+        String first = at < 0 ? text : text.substring(0, at);
+        boolean hasLayout = first.endsWith(LAYOUT);
+        return new TableParameter(
+                Long.parseLong(hasLayout ? first.substring(0, first.length() - LAYOUT.length()) : first),
+                hasLayout,
+                at < 0 ? 0 : Long.parseLong(text.substring(at + JOB.length())));
+    }
+
+    public TableParameter withJob(long next) {
+        return new TableParameter(table, hasLayout, next);
     }
 
     public String text() {
-        return job == 0 ? Long.toString(table) : table + JOB + job;
+        return table + (hasLayout ? LAYOUT : "") + (job == 0 ? "" : JOB + job);
     }
 }

@@ -111,6 +111,11 @@ public final class CommandListener implements DatabaseEventListener {
             if (running.reader().takes(session, query)) {
                 replace(running, new DelegatedQuery(session, running, query));
             }
+        } else if (statement instanceof Insert insert && CopiedDefinitions.hasRows(insert.getTable())) {
+            replace(running, session, () -> {
+                CopiedDefinitions.filled(insert.getTable());
+                return 0;
+            });
         } else if (statement instanceof ExecuteImmediate) {
             replace(running, session, () -> runComputed(session, statement));
         } else if (statement instanceof Set

@@ -23,12 +23,14 @@ public final class CopiedDefinitions {
 
     private final SessionLocal session;
     private final String copyName;
+    private final boolean keepsRows;
     private final Mode mode;
     private final boolean ignoresCase;
     private final boolean hasVariableBinary;
     private final BitSet nonKeywords;
 
-    private CopiedDefinitions(SessionLocal session, String copyName) {
+    private CopiedDefinitions(SessionLocal session, String copyName, boolean keepsRows) {
+        this.keepsRows = keepsRows;
         this.session = session;
         this.copyName = copyName;
         this.mode = session.getMode();
@@ -37,15 +39,25 @@ public final class CopiedDefinitions {
         this.nonKeywords = session.getNonKeywords();
     }
 
-    /** Called when H2 has taken the text of the copy from a draft, which it has removed. */
-    public static void begin(SessionLocal session, String copyName) {
-        CopiedDefinitions copy = new CopiedDefinitions(session, copyName);
+    /**
+     * Called when H2 has taken the text of the copy from a draft, which it has removed.
+     *
+     * @param keepsRows whether the copy has the keys of the original
+     */
+    public static void begin(SessionLocal session, String copyName, boolean keepsRows) {
+        CopiedDefinitions copy = new CopiedDefinitions(session, copyName, keepsRows);
         RUNNING.set(copy);
         RunningCommand.innermost().alsoOnEnd(() -> {
             restoreSettings();
             RUNNING.remove();
         });
         copy.switchOff();
+    }
+
+    /** Returns whether a table is a copy that has its rows without H2's INSERT. */
+    static boolean hasRows(Table table) {
+        CopiedDefinitions copy = RUNNING.get();
+        return copy != null && copy.keepsRows && copy.copyName.equals(table.getName());
     }
 
     /** Called at the end of each INSERT. */

@@ -7,8 +7,10 @@ import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
+import org.h2.engine.DbObject;
 import org.h2.expression.Expression;
 import org.h2.schema.Schema;
+import org.h2.table.Column;
 import org.h2.table.Table;
 
 /** The private parts of H2's parsed writes and DDL statements. Stateless. */
@@ -84,5 +86,23 @@ public final class H2Statements {
                             : schema.findTableOrView(dropTable.getSession(), (String) H2Fields.TABLE_NAME.get(name)));
         }
         return tables;
+    }
+
+    /** @param changed the new definition of an existing column, or null */
+    public record ColumnChange(Table table, Column changed, boolean hasUsing) {}
+
+    public static ColumnChange columnChange(Prepared alterColumn) {
+        return new ColumnChange(
+                schema(alterColumn)
+                        .resolveTableOrView(alterColumn.getSession(), (String) H2Fields.TABLE_NAME.get(alterColumn)),
+                (Column) H2Fields.CHANGED_COLUMN.get(alterColumn),
+                H2Fields.COLUMN_USING.get(alterColumn) != null);
+    }
+
+    /** The caller must store both objects again, or drop them. */
+    public static void exchangeIds(DbObject one, DbObject other) {
+        int id = one.getId();
+        H2Fields.OBJECT_ID.set(one, other.getId());
+        H2Fields.OBJECT_ID.set(other, id);
     }
 }

@@ -36,6 +36,17 @@ final class DefinitionKeys implements StandIns.Storage {
         }
     }
 
+    /** @param definition of any object, or null */
+    static boolean hasLayout(Definition definition) {
+        TableParameter parameter = definition == null ? null : parameter(definition);
+        return parameter != null && parameter.hasLayout();
+    }
+
+    static boolean hasJob(Definition definition) {
+        TableParameter parameter = parameter(definition);
+        return parameter != null && parameter.job() != 0;
+    }
+
     @Override
     public Table keysOf(Schema schema, String name, Definition table) {
         TableParameter parameter = parameter(table);
@@ -49,7 +60,8 @@ final class DefinitionKeys implements StandIns.Storage {
         data.session = schema.getDatabase().getSystemSession();
         // With such a column, the table drops its LOBs too.
         data.columns.add(new Column("CONTENT", TypeInfo.TYPE_BLOB));
-        data.tableEngineParams = new ArrayList<>(List.of(parameter.text()));
+        data.tableEngineParams =
+                new ArrayList<>(List.of(new TableParameter(parameter.table(), false, parameter.job()).text()));
         return new KeySpaceTable(data, mirror, parameter.table());
     }
 

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -188,6 +189,7 @@ public final class MirrorCatalog {
         CatalogChange change = new CatalogChange(definitions, unloaded.values());
         renamed.keySet().removeAll(touchedIds);
         boolean hasOrphans = dropSynonymsOfDroppedSchemas(transaction);
+        boolean concernsLayouts = false;
         for (int id : touchedIds) {
             byte[] value = transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id));
             CatalogRow row = value == null ? null : new CatalogRow(value);
@@ -198,9 +200,17 @@ public final class MirrorCatalog {
                 unloaded.remove(id);
             }
             countDroppedUser(transaction, definitions.get(id), next, droppedUsers);
+            concernsLayouts |= DefinitionKeys.hasLayout(definitions.get(id)) || DefinitionKeys.hasLayout(next);
             change.set(id, next);
         }
         touchedIds.clear();
+        if (concernsLayouts) {
+            ReleaseBarrier.write(
+                    transaction,
+                    mirror.databaseId(),
+                    definitions.all().stream().anyMatch(DefinitionKeys::hasLayout),
+                    definitions.all().stream().anyMatch(DefinitionKeys::hasJob));
+        }
         if (!mirror.complete()) {
             return droppedUsers;
         }

@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
@@ -15,6 +16,7 @@ final class EntryColumns extends RowColumns {
     private byte[] number;
 
     EntryColumns(EntryLayout layout) {
+        super(RowLayout.PLAIN);
         this.layout = layout;
     }
 
@@ -43,7 +45,7 @@ final class EntryColumns extends RowColumns {
     }
 
     @Override
-    void copy(int column, RowWriter out) {
+    void copy(int column, int type, RowWriter out) {
         RowCodec.write(out, read(column));
     }
 }

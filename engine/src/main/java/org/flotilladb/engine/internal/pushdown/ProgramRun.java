@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,10 @@ public final class ProgramRun implements RowProgram {
     private final ScanProgram program;
     private final RowAggregate[] aggregates;
     private final RowColumns columns;
+
+    /** The positions of the returned columns; null for all. */
+    private final BitSet projected;
+
     private final boolean countsAllRows;
     /** Null unless the program has an order. */
     private final BestRows<Returned> best;
@@ -49,7 +54,13 @@ public final class ProgramRun implements RowProgram {
 
     ProgramRun(ScanProgram program) {
         this.program = program;
-        this.columns = program.entries() == null ? new RowColumns() : new EntryColumns(program.entries());
+        this.columns =
+                program.entries() == null ? new RowColumns(program.layout()) : new EntryColumns(program.entries());
+        this.projected = program.columns() == null
+                ? null
+                : program.columns().stream()
+                        .map(program.layout()::position)
+                        .collect(BitSet::new, BitSet::set, BitSet::or);
         this.best =
                 program.order() == null ? null : new BestRows<>(program.order().count(), program.order());
         this.aggregates = program.aggregates().toArray(new RowAggregate[0]);
@@ -171,7 +182,7 @@ public final class ProgramRun implements RowProgram {
     }
 
     private byte[] project(byte[] row) {
-        return program.columns() == null ? row : columns.project(program.columns());
+        return projected == null ? row : columns.project(projected);
     }
 
     private PartialAggregate[] addRow(byte[] key, byte[] row, int aggregateCount) {

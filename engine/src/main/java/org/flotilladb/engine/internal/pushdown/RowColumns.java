@@ -4,7 +4,9 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Objects;
 import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.value.Value;
@@ -12,18 +14,26 @@ import org.h2.value.ValueNull;
 
 /** The columns of one encoded row after another. A column is located and decoded when a program needs it. Not thread-safe. */
 class RowColumns {
-    private static final int FIRST_COLUMNS = 16;
+    private static final int FIRST_POSITIONS = 16;
+    private static final byte[] NULL = {Value.NULL};
 
+    private final RowLayout layout;
     private byte[] bytes;
     private RowReader in;
-    /** The number of encoded columns. Further columns are NULL. */
+
+    /** The number of encoded values. */
     private int storedCount;
-    /** The last column whose offset is known. */
+
+    /** The last position whose offset is known. */
     private int located;
 
-    private int[] offsets = new int[FIRST_COLUMNS];
+    private int[] offsets = new int[FIRST_POSITIONS];
     private int decodedColumn;
     private Value decoded;
+
+    RowColumns(RowLayout layout) {
+        this.layout = layout;
+    }
 
     void moveTo(byte[] key, byte[] row) {
         bytes = row;
@@ -34,27 +44,28 @@ class RowColumns {
         decodedColumn = -1;
     }
 
-    private int offset(int column) {
-        if (column > located) {
-            if (column >= offsets.length) {
-                offsets = Arrays.copyOf(offsets, 2 * column);
+    private int offset(int position) {
+        if (position > located) {
+            if (position >= offsets.length) {
+                offsets = Arrays.copyOf(offsets, 2 * position);
             }
             in.moveTo(offsets[located]);
-            while (located < column) {
+            while (located < position) {
                 RowCodec.skip(in);
                 offsets[++located] = in.position();
             }
         }
-        return offsets[column];
+        return offsets[position];
     }
 
     boolean isNull(int column) {
-        return column >= storedCount || bytes[offset(column)] == Value.NULL;
+        int position = layout.position(column);
+        return position < storedCount ? bytes[offset(position)] == Value.NULL : layout.defaultOf(column) == null;
     }
 
     Value value(int column, int type) {
         if (column != decodedColumn) {
-            decoded = isNull(column) ? ValueNull.INSTANCE : decode(column);
+            decoded = isNull(column) ? ValueNull.INSTANCE : layout.widened(decode(column), type);
             decodedColumn = column;
         }
         require(decoded == ValueNull.INSTANCE || decoded.getValueType() == type, "a value of another type");
@@ -62,29 +73,35 @@ class RowColumns {
     }
 
     private Value decode(int column) {
-        in.moveTo(offset(column));
+        int position = layout.position(column);
+        if (position >= storedCount) {
+            return ProgramValues.read(new RowReader(layout.defaultOf(column)));
+        }
+        in.moveTo(offset(position));
         return ProgramValues.read(in);
     }
 
-    /** Appends the encoded value of a column. */
-    void copy(int column, RowWriter out) {
-        if (column >= storedCount) {
-            out.write(Value.NULL);
-        } else {
-            int start = offset(column);
-            out.append(bytes, start, offset(column + 1) - start);
-        }
+    /** Appends the encoded value of a column. Equal integers get equal bytes, whatever type they had when they were stored. */
+    void copy(int column, int type, RowWriter out) {
+        int position = layout.position(column);
+        boolean isStored = position < storedCount;
+        byte[] source = isStored ? bytes : Objects.requireNonNullElse(layout.defaultOf(column), NULL);
+        int start = isStored ? offset(position) : 0;
+        int end = isStored ? offset(position + 1) : source.length;
+        out.write(RowLayout.isNarrower(source[start], type) ? type : source[start]);
+        out.append(source, start + 1, end - start - 1);
     }
 
-    /** The row with NULL in all other columns. */
-    byte[] project(BitSet columns) {
-        int count = Math.min(storedCount, columns.length());
+    /** The row with NULL at all other positions. */
+    byte[] project(BitSet positions) {
+        int count = Math.min(storedCount, positions.length());
         RowWriter out = new RowWriter();
         out.write(bytes[0]);
         out.number(count);
-        for (int column = 0; column < count; column++) {
-            if (columns.get(column)) {
-                copy(column, out);
+        for (int position = 0; position < count; position++) {
+            if (positions.get(position)) {
+                int start = offset(position);
+                out.append(bytes, start, offset(position + 1) - start);
             } else {
                 out.write(Value.NULL);
             }

@@ -192,7 +192,7 @@ final class RowExpression {
     /** Appends the encoded value for a row. */
     void copy(RowColumns row, RowWriter out) {
         if (operator == Operator.COLUMN) {
-            row.copy(column, out);
+            row.copy(column, type, out);
         } else {
             RowCodec.write(out, evaluate(row));
         }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.engine.Constants;
@@ -20,6 +21,7 @@ import org.h2.value.ValueBoolean;
  * @param isGrouped whether only the first row of each group is returned, with the aggregates of the other rows
  * @param entries null unless the scan reads index entries, which are returned whole
  * @param order null unless only the first rows in this order are returned, in any order
+ * @param layout of the rows
  */
 record ScanProgram(
         RowExpression filter,
@@ -28,12 +30,16 @@ record ScanProgram(
         List<RowExpression> groupBy,
         List<RowAggregate> aggregates,
         EntryLayout entries,
-        RowOrder order) {
+        RowOrder order,
+        RowLayout layout) {
     static final RowExpression ALL_ROWS = RowExpression.constant(ValueBoolean.TRUE);
     static final int MAX_BYTES = 16 << 10;
 
     /** Adds LIKE, index entries and orders. */
-    static final int NEWEST_FORMAT = 2;
+    private static final int SECOND_FORMAT = 2;
+
+    /** Adds the layout. The format between is that of {@link PrefixRun}. */
+    private static final int LAYOUT_FORMAT = 4;
 
     private static final int PROJECTS = 1;
     private static final int GROUPS = 2;
@@ -59,6 +65,18 @@ record ScanProgram(
         require(nodeCount <= RowExpression.MAX_NODES, "too many expressions");
     }
 
+    /** A program for entries, or for rows with the plain layout. */
+    ScanProgram(
+            RowExpression filter,
+            BitSet columns,
+            boolean isGrouped,
+            List<RowExpression> groupBy,
+            List<RowAggregate> aggregates,
+            EntryLayout entries,
+            RowOrder order) {
+        this(filter, columns, isGrouped, groupBy, aggregates, entries, order, RowLayout.PLAIN);
+    }
+
     /** A program for rows, without an order. */
     ScanProgram(
             RowExpression filter,
@@ -69,12 +87,19 @@ record ScanProgram(
         this(filter, columns, isGrouped, groupBy, aggregates, null, null);
     }
 
+    ScanProgram with(RowLayout rows) {
+        return new ScanProgram(filter, columns, isGrouped, groupBy, aggregates, entries, order, rows);
+    }
+
     /** The oldest format that can express the program. */
     int format() {
+        if (!layout.isPlain()) {
+            return LAYOUT_FORMAT;
+        }
         boolean hasLike = filter.hasLike()
                 || groupBy.stream().anyMatch(RowExpression::hasLike)
                 || aggregates.stream().anyMatch(each -> each.argument().hasLike());
-        return hasLike || entries != null || order != null ? NEWEST_FORMAT : 1;
+        return hasLike || entries != null || order != null ? SECOND_FORMAT : 1;
     }
 
     /** Whether the result of the query may depend on the order in which the groups receive their rows. */
@@ -108,6 +133,9 @@ record ScanProgram(
         if (order != null) {
             order.encode(out);
         }
+        if (!layout.isPlain()) {
+            layout.write(out);
+        }
         return out.toBytes();
     }
 
@@ -116,7 +144,7 @@ record ScanProgram(
         require(bytes.length <= MAX_BYTES, "too many bytes");
         RowReader in = new RowReader(bytes);
         int format = in.next();
-        require(format >= 1 && format <= NEWEST_FORMAT, "an unknown format");
+        require(format == 1 || format == SECOND_FORMAT || format == LAYOUT_FORMAT, "an unknown format");
         int flags = in.next();
         require(flags <= (PROJECTS | GROUPS | READS_ENTRIES | SORTS), "unknown flags");
         RowExpression filter = RowExpression.decode(in);
@@ -131,7 +159,8 @@ record ScanProgram(
         }
         EntryLayout entries = (flags & READS_ENTRIES) == 0 ? null : EntryLayout.decode(in);
         RowOrder order = (flags & SORTS) == 0 ? null : RowOrder.decode(in);
+        RowLayout layout = format == LAYOUT_FORMAT ? RowLayout.read(in) : RowLayout.PLAIN;
         require(in.position() == bytes.length, "bytes after the end");
-        return new ScanProgram(filter, columns, (flags & GROUPS) != 0, groupBy, aggregates, entries, order);
+        return new ScanProgram(filter, columns, (flags & GROUPS) != 0, groupBy, aggregates, entries, order, layout);
     }
 }

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.EntryLayout;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
@@ -37,16 +38,27 @@ public final class ScanPushdown {
 
     private final SessionLocal session;
     private final Table table;
+    private final RowLayout layout;
     private final StatementTransaction transaction;
     private final byte[] start;
     private final byte[] end;
     private final long mark;
 
-    /** @param mark as in {@link StatementTransaction#scan(byte[], byte[], boolean, int, long)} */
+    /**
+     * @param layout of the rows in the range; the plain one for entries
+     * @param mark as in {@link StatementTransaction#scan(byte[], byte[], boolean, int, long)}
+     */
     public ScanPushdown(
-            SessionLocal session, Table table, StatementTransaction transaction, byte[] start, byte[] end, long mark) {
+            SessionLocal session,
+            Table table,
+            RowLayout layout,
+            StatementTransaction transaction,
+            byte[] start,
+            byte[] end,
+            long mark) {
         this.session = session;
         this.table = table;
+        this.layout = layout;
         this.transaction = transaction;
         this.start = start;
         this.end = end;
@@ -60,7 +72,7 @@ public final class ScanPushdown {
      */
     public KeyCursor groups(TableFilter filter, EntryLayout entries) {
         GroupedQuery query = compileGroups(filter, entries);
-        return query == null ? null : new QueryFeed(session, run(query.program())::next, query);
+        return query == null ? null : new QueryFeed(session, run(query.program().with(layout))::next, query);
     }
 
     private GroupedQuery compileGroups(TableFilter filter, EntryLayout entries) {
@@ -81,7 +93,7 @@ public final class ScanPushdown {
         record Decoded(ResultRow row, SearchRow columns) {}
         List<Decoded> all = new ArrayList<>();
         long sizeBytes = 0;
-        ResultRows rows = run(query.program());
+        ResultRows rows = run(query.program().with(layout));
         for (ResultRow row = rows.next(); row != null; row = rows.next()) {
             sizeBytes += row.value().length;
             for (ProgramResult.Partial partial : row.others()) {
@@ -104,8 +116,9 @@ public final class ScanPushdown {
             return null;
         }
         ScanProgram program = new QueryCompiler(session, search.filter()).filtered(search.topCount());
-        ResultCursor results =
-                program == null ? null : atStores(program, program.order() == null ? search.keyCount() : ALL_ROWS);
+        ResultCursor results = program == null
+                ? null
+                : atStores(program.with(layout), program.order() == null ? search.keyCount() : ALL_ROWS);
         return results == null ? null : new QueryFeed(session, rowsOf(results, stepOf(program))::next, null);
     }
 

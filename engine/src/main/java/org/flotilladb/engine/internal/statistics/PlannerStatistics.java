@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.statistics;
 
 import java.util.List;
 import org.flotilladb.engine.internal.codec.DataTypes;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.h2.table.Column;
 
 /**
@@ -16,10 +17,12 @@ public final class PlannerStatistics {
 
     private final LiveStatistics statistics;
     private final Column[] columns;
+    private final RowLayout layout;
     /** The number of rows for which statements were last planned. */
     private volatile long plannedRows;
 
-    public PlannerStatistics(LiveStatistics statistics, Column[] columns) {
+    public PlannerStatistics(LiveStatistics statistics, Column[] columns, RowLayout layout) {
+        this.layout = layout;
         this.statistics = statistics;
         this.columns = columns;
         update();
@@ -34,8 +37,9 @@ public final class PlannerStatistics {
         long rows = statistics.rows();
         boolean differ = Math.max(rows, plannedRows) + MIN_ROWS > 2 * (Math.min(rows, plannedRows) + MIN_ROWS);
         List<Integer> selectivities = statistics.selectivities();
-        for (int i = 0; i < Math.min(columns.length, selectivities.size()); i++) {
-            int selectivity = selectivities.get(i);
+        for (int i = 0; i < columns.length; i++) {
+            int position = layout.position(i);
+            int selectivity = position < selectivities.size() ? selectivities.get(position) : 0;
             // Like H2: large objects have no selectivity.
             if (selectivity > 0 && !DataTypes.isLob(columns[i].getType().getValueType())) {
                 differ |= Math.abs(selectivity - columns[i].getSelectivity()) > NOTABLE_SELECTIVITY_CHANGE;

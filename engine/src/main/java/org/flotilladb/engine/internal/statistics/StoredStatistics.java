@@ -10,7 +10,7 @@ import java.util.List;
  * @param analysis incremented by each analysis of the table; 0 if it was never analyzed
  * @param rows the number of rows
  * @param changes the number of rows that were inserted, updated or deleted since the last analysis
- * @param selectivities for each column the number of distinct values in percent of the rows, 0 if unknown; empty if the
+ * @param selectivities for each position in the rows the number of distinct values in percent of the rows, 0 if unknown; empty if the
  *     columns were never analyzed
  */
 public record StoredStatistics(long analysis, long rows, long changes, List<Integer> selectivities) {

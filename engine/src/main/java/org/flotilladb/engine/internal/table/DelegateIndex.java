@@ -49,7 +49,7 @@ final class DelegateIndex extends TableIndex {
         regionTable.fence(session);
         // The rows keep their numbers. New rows must get other ones.
         Cursor last = rows.findFirstOrLast(session, false);
-        if (last.get() != null) {
+        if (last.get() != null && KeptRows.twinOf(regionTable) == null) {
             regionTable.skipRowNumbers(last.get().getKey());
         }
         rows.setMainColumn(SearchRow.ROWID_INDEX);

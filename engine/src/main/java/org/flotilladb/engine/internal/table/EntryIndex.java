@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.KeyCodec.NoBoundException;
 import org.flotilladb.engine.internal.codec.KeyCodec.Rounding;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
@@ -42,6 +43,7 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
     /** Of several searches together, one with more entries continues alone. */
     private static final int MAX_MATCHES = 64;
 
+    private final int keyId;
     private final byte[] prefix;
     private final KeyCodec codec;
     private final EntryLayout keyLayout;
@@ -53,9 +55,11 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
     /** A part of the keys of all entries, see {@link TextIndexes}. */
     private final long generation;
 
+    /** @param keyId the id in the keys. It differs from that of the object only while {@link KeptRows} replaces an index */
     EntryIndex(
             KeySpaceTable table,
             int id,
+            int keyId,
             String name,
             IndexColumn[] columns,
             int uniqueColumnCount,
@@ -70,13 +74,18 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
                         table.getCompareMode(),
                         () -> !database.isStarting()
                                 && TextEntries.indexes(table.mirror().keeper()).isEmpty());
-        this.prefix = CatalogKeys.index(table.mirror().databaseId(), table.physicalId(), id, generation);
+        this.prefix = CatalogKeys.index(table.mirror().databaseId(), table.physicalId(), keyId, generation);
+        this.keyId = keyId;
         this.keyLayout = codec.layout(prefix.length, columnIds, boundedColumns());
     }
 
     /** The keys of a unique index contain only its unique columns. */
     private int boundedColumns() {
         return uniqueColumnColumn > 0 ? uniqueColumnColumn : columns.length;
+    }
+
+    int keyId() {
+        return keyId;
     }
 
     public long generation() {
@@ -379,7 +388,8 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
     private Cursor groups(SessionLocal session, byte[] start, byte[] end, TableFilter filter) {
         StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
-        KeyCursor groups = new ScanPushdown(session, table, transaction, start, end, mark).groups(filter, layout());
+        KeyCursor groups = new ScanPushdown(session, table, RowLayout.PLAIN, transaction, start, end, mark)
+                .groups(filter, layout());
         return groups == null ? null : new EntryCursor(session, this, groups, mark, Search.ofEntries(false, 0));
     }
 
@@ -432,8 +442,8 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
             SessionLocal session, StatementTransaction transaction, List<byte[]> prefixes, long mark, int maxRows) {
         TreeMap<byte[], List<byte[]>> found = new TreeMap<>(Arrays::compareUnsigned);
         prefixes.forEach(each -> found.put(each, new ArrayList<>()));
-        ScanPushdown range =
-                new ScanPushdown(session, table, transaction, found.firstKey(), KeyBytes.after(found.lastKey()), mark);
+        ScanPushdown range = new ScanPushdown(
+                session, table, RowLayout.PLAIN, transaction, found.firstKey(), KeyBytes.after(found.lastKey()), mark);
         return range.addKeysWithPrefixes(found, maxRows)
                 ? prefixes.stream().map(found::get).toList()
                 : null;
@@ -469,6 +479,10 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
 
     @Override
     public void remove(SessionLocal session) {
+        KeySpaceTable twin = KeptRows.twinOf(regionTable);
+        if (twin != null && KeptRows.withKeyId(twin, keyId) != null) {
+            return;
+        }
         regionTable.fence(session);
         StatementTransaction transaction = regionTable.transaction(session);
         if (!regionTable.isDropped(session) && KeyRangeRemoval.drop(session, transaction, prefix)) {

@@ -50,7 +50,11 @@ public final class IndexFactory {
         int main = rows.mainColumn() == SearchRow.ROWID_INDEX
                 ? TableBase.getMainIndexColumn(type, columns)
                 : SearchRow.ROWID_INDEX;
-        if (main != SearchRow.ROWID_INDEX && !canHaveMainColumn(session)) {
+        KeySpaceTable original = KeptRows.twinOf(table);
+        if (main != SearchRow.ROWID_INDEX
+                && (original == null
+                        ? !canHaveMainColumn(session)
+                        : original.getMainIndexColumn() == SearchRow.ROWID_INDEX)) {
             main = SearchRow.ROWID_INDEX;
         }
         if (type.isSpatial()) {
@@ -60,8 +64,13 @@ public final class IndexFactory {
             rows.setMainColumn(main);
             return new DelegateIndex(table, id, name, columns, rows, type);
         }
+        EntryIndex kept =
+                original == null ? null : KeptRows.sameIndex(original, table, columns, uniqueColumnCount, type);
+        if (kept != null) {
+            return new EntryIndex(table, id, kept.keyId(), name, columns, uniqueColumnCount, type);
+        }
         int unusedId = isNew && !h2.isStarting() ? unusedIndexId(session, id) : id;
-        EntryIndex index = new EntryIndex(table, unusedId, name, columns, uniqueColumnCount, type);
+        EntryIndex index = new EntryIndex(table, unusedId, unusedId, name, columns, uniqueColumnCount, type);
         if (isNew) {
             table.fence(session);
         }

@@ -7,6 +7,7 @@ import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
@@ -57,6 +58,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     private final long physicalId;
     private final byte[] rowsPrefix;
     private final byte[] prefix;
+    private final RowLayout layout;
     private final RowIndex rows;
     private final List<Index> indexes = new ArrayList<>();
     private final IndexFactory indexFactory;
@@ -85,6 +87,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         this.physicalId = physicalId;
         this.rowsPrefix = rowsPrefix;
         this.prefix = CatalogKeys.tablePrefix(mirror.databaseId(), physicalId);
+        this.layout = physicalId == 0 ? RowLayout.PLAIN : RowLayout.of(data.tableEngineParams);
         this.numbers = mirror.tableResources().rowNumbers(physicalId);
         this.statistics = mirror.tableResources().statistics().of(physicalId);
         this.indexFactory = new IndexFactory(this, h2);
@@ -96,7 +99,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         this.lobs = new RowLobs(this, mirror.lobs());
         rows = new RowIndex(this, getId());
         indexes.add(rows);
-        this.plannerStatistics = new PlannerStatistics(statistics, columns);
+        this.plannerStatistics = new PlannerStatistics(statistics, columns, layout);
         mirror.observer().created(this);
     }
 
@@ -167,11 +170,16 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     @Override
+    public RowLayout layout() {
+        return layout;
+    }
+
+    @Override
     public Row decode(SessionLocal session, long number, byte[] value) {
         if (ShortcutProbe.isInstalled() && physicalId != 0) {
             state(session).probeRead(session);
         }
-        return new StoredRow(number, value, types(), session, mirror.lobs());
+        return new StoredRow(number, value, types(), layout, session, mirror.lobs());
     }
 
     @Override
@@ -367,7 +375,10 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     public void removeChildrenAndResources(SessionLocal session) {
         String name = getName();
         CopiedDefinitions.restoreSettings();
-        if (getId() != 0) {
+        KeySpaceTable twin = KeptRows.twinOf(this);
+        if (twin != null) {
+            KeptRows.handOverIndexIds(session, this, twin);
+        } else if (getId() != 0) {
             fence(session);
             writer.drop(session);
         }
@@ -387,7 +398,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         invalidate();
         if (H2CallContext.copiesTable()) {
             CreateTableRights.raiseForCopy(session);
-            CopiedDefinitions.begin(session, name);
+            CopiedDefinitions.begin(session, name, twin != null);
         }
     }
 

@@ -247,7 +247,8 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
                 : regionTable.rowKey(to + 1);
         KeyCursor filtered = null;
         if (search.filter() != null) {
-            ScanPushdown pushdown = new ScanPushdown(session, regionTable, transaction, start, end, mark);
+            ScanPushdown pushdown =
+                    new ScanPushdown(session, regionTable, regionTable.layout(), transaction, start, end, mark);
             KeyCursor groups = pushdown.groups(search.filter(), null);
             if (groups != null) {
                 return new Rows(session, groups);
@@ -275,7 +276,8 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
         StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         byte[] start = regionTable.rowsPrefix();
-        return new ScanPushdown(session, regionTable, transaction, start, KeyBytes.after(start), mark);
+        return new ScanPushdown(
+                session, regionTable, regionTable.layout(), transaction, start, KeyBytes.after(start), mark);
     }
 
     /** Throws if the row does not exist. H2 runs a statement again after this error, without undoing it. */

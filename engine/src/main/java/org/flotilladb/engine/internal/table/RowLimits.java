@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.table;
 
 import java.sql.SQLException;
 import java.util.Locale;
-import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.h2.message.DbException;
 import org.h2.result.Row;
@@ -21,7 +20,7 @@ public final class RowLimits {
 
     /** Encodes a row whose large LOBs are stored. */
     public static byte[] encode(KeySpaceTable table, Row row) {
-        byte[] bytes = RowCodec.encode(row.getValueList());
+        byte[] bytes = table.layout().encode(row.getValueList());
         if (bytes.length > MAX_ROW_BYTES) {
             throw tooLarge(
                     "A row of the table " + name(table),

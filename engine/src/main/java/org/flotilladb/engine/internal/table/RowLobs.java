@@ -55,6 +55,7 @@ public final class RowLobs {
 
     /** Called before a row is replaced. Stores new LOBs, and drops those that only the old row has. */
     void update(SessionLocal session, Row oldRow, Row newRow) {
+        removeDropped(session, oldRow);
         if (columns().length == 0) {
             return;
         }
@@ -113,9 +114,25 @@ public final class RowLobs {
 
     /** Called before a row is deleted. */
     void remove(SessionLocal session, Row row) {
+        removeDropped(session, row);
         if (columns().length > 0) {
             remove(storage, table.transaction(session), row);
         }
+    }
+
+    /** Drops the LOBs to which a row still refers in dropped columns. H2's copies of a row have lost these, so it is read again. */
+    private void removeDropped(SessionLocal session, Row row) {
+        if (table.layout().hasDroppedLobs()) {
+            KeyTransaction transaction = table.transaction(session);
+            byte[] stored = transaction.get(table.rowKey(row.getKey()));
+            if (stored != null) {
+                RowCodec.droppedLobs(stored, table.layout()).forEach(lob -> storage.drop(transaction, lob));
+            }
+        }
+    }
+
+    private boolean mayHaveLobs() {
+        return columns().length > 0 || table.layout().hasDroppedLobs();
     }
 
     /** Drops the LOBs to which a row refers. */
@@ -133,7 +150,7 @@ public final class RowLobs {
 
     /** Called before all rows are deleted one by one. */
     void removeAll(SessionLocal session, Index rows) {
-        if (columns().length == 0) {
+        if (!mayHaveLobs()) {
             return;
         }
         Cursor cursor = rows.find(session, null, null, false);
@@ -144,7 +161,7 @@ public final class RowLobs {
 
     /** Called when all keys of the table are dropped. */
     void dropAll(SessionLocal session) {
-        if (columns().length > 0) {
+        if (mayHaveLobs()) {
             storage.dropTable(table.transaction(session), table.physicalId());
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
@@ -11,6 +12,8 @@ public interface TableRows extends StoredTable {
     byte[] rowKey(long number);
 
     TypeInfo[] types();
+
+    RowLayout layout();
 
     Row decode(SessionLocal session, long number, byte[] value);
 

@@ -7,6 +7,7 @@ import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
@@ -50,7 +51,7 @@ final class TableWriter {
         TableParameter parameter = table.physicalId() == 0 ? null : TableParameter.parse(engineParams.get(0));
         this.changeLog = parameter == null || parameter.job() == 0
                 ? null
-                : new ChangeLog(table.mirror().databaseId(), parameter);
+                : new ChangeLog(table.mirror().databaseId(), parameter.table(), parameter.job());
     }
 
     /** Returns the job that changes the table, or 0. */
@@ -60,7 +61,7 @@ final class TableWriter {
 
     private void log(SessionLocal session, Row oldRow, Row newRow) {
         if (changeLog != null) {
-            changeLog.add(table.transaction(session), oldRow, newRow);
+            changeLog.add(table.transaction(session), table.layout(), oldRow, newRow);
         }
     }
 
@@ -223,7 +224,8 @@ final class TableWriter {
             table.lobs().dropAll(session);
         });
         TableNumbers numbers = table.state(session).tableNumbers();
-        engineParams.set(0, Long.toString(numbers.next()));
+        engineParams.clear();
+        engineParams.addAll(RowLayout.PLAIN.parameters(numbers.next()));
         h2.updateMeta(session, table);
         numbers.tableDropped(table.physicalId());
         table.state(session).retireMirrorAtEnd();

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -295,13 +296,21 @@ final class ChangeScan {
         return redefined;
     }
 
+    private boolean continues(WatchedTable table) throws SQLException {
+        return redefined().stream().anyMatch(table::isContinuedBy);
+    }
+
     private void addResetsOfDefinition() throws SQLException {
-        Set<WatchedTable> kept = new HashSet<>(byPrefix.values());
-        kept.retainAll(new HashSet<>(redefined()));
+        Set<Long> kept = new HashSet<>();
+        for (WatchedTable table : byPrefix.values()) {
+            if (continues(table)) {
+                kept.add(table.number());
+            }
+        }
         Set<List<String>> names = new HashSet<>();
         ChangeOffset offset = new ChangeOffset(moments.position(definedTs - 1), ChangeOffset.DEFINITION);
         Stream.concat(byPrefix.values().stream(), redefined().stream())
-                .filter(table -> !kept.contains(table) && names.add(List.of(table.schema(), table.name())))
+                .filter(table -> !kept.contains(table.number()) && names.add(List.of(table.schema(), table.name())))
                 .forEach(table ->
                         receiver.add(new Change(offset, definedTs, definerTs, table, Kind.RESET, null, null, null)));
     }
@@ -311,7 +320,7 @@ final class ChangeScan {
         Map.Entry<byte[], WatchedTable> entry = byPrefix.floorEntry(version.key());
         WatchedTable table = entry.getValue();
         // A DDL statement that replaces a table deletes its rows, or not. A RESET stands for all that it has done.
-        if (definedTs > 0 && version.startTs() == definerTs && !redefined().contains(table)) {
+        if (definedTs > 0 && version.startTs() == definerTs && !continues(table)) {
             return;
         }
         Row oldRow = version.oldValue() == null ? null : decode(entry, version.key(), version.oldValue());
@@ -344,23 +353,22 @@ final class ChangeScan {
                         + HEX.toHexDigits(version.startTs())
                         + (kind == Kind.DELETE ? '0' : '1')
                         + HEX.formatHex(version.key()));
-        if (offset.compareTo(from) > 0) {
-            receiver.add(new Change(
-                    offset,
-                    version.commitTs(),
-                    version.startTs(),
-                    table,
-                    kind,
-                    key,
-                    oldRow == null ? null : table.rowJson(oldRow),
-                    newRow == null ? null : table.rowJson(newRow)));
+        if (offset.compareTo(from) <= 0) {
+            return;
+        }
+        String oldJson = oldRow == null ? null : table.rowJson(oldRow);
+        String newJson = newRow == null ? null : table.rowJson(newRow);
+        // An UPDATE that changes no value still stores an old row in the present layout.
+        if (!Objects.equals(oldJson, newJson)) {
+            receiver.add(new Change(offset, version.commitTs(), version.startTs(), table, kind, key, oldJson, newJson));
         }
     }
 
     /** The chunks of a replaced large object stay as long as the version that names them. */
     private Row decode(Map.Entry<byte[], WatchedTable> withPrefix, byte[] key, byte[] stored) {
         long number = KeyBytes.signedAt(key, withPrefix.getKey().length);
+        WatchedTable table = withPrefix.getValue();
         return new StoredRow(
-                number, stored, withPrefix.getValue().types().toArray(TypeInfo[]::new), session, database.lobs());
+                number, stored, table.types().toArray(TypeInfo[]::new), table.layout(), session, database.lobs());
     }
 }

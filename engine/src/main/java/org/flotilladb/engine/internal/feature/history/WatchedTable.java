@@ -1,7 +1,11 @@
 package org.flotilladb.engine.internal.feature.history;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.constraint.Constraint;
 import org.h2.constraint.ConstraintUnique;
@@ -11,13 +15,19 @@ import org.h2.table.Column;
 import org.h2.value.TypeInfo;
 
 /**
- * What the changes of a table need of its definition. If two moments have different such records, the table was replaced between them.
+ * What the changes of a table need of its definition.
  *
  * @param number of the table in the key space
  * @param keyColumns those of the primary key, or the row number
  */
 record WatchedTable(
-        String schema, String name, long number, List<String> columns, List<TypeInfo> types, List<Integer> keyColumns) {
+        String schema,
+        String name,
+        long number,
+        List<String> columns,
+        List<TypeInfo> types,
+        RowLayout layout,
+        List<Integer> keyColumns) {
 
     static WatchedTable of(KeySpaceTable table) {
         List<Integer> key = List.of(SearchRow.ROWID_INDEX);
@@ -34,7 +44,25 @@ record WatchedTable(
                 table.physicalId(),
                 Arrays.stream(table.getColumns()).map(Column::getName).toList(),
                 List.of(table.types()),
+                table.layout(),
                 key);
+    }
+
+    /** Whether both have the same rows with the same keys. Columns may have come, gone or become wider, but none has another name. */
+    boolean isContinuedBy(WatchedTable later) {
+        Map<Integer, String> names = new HashMap<>();
+        IntStream.range(0, columns.size()).forEach(i -> names.put(layout.position(i), columns.get(i)));
+        return schema.equals(later.schema)
+                && name.equals(later.name)
+                && number == later.number
+                && keyPositions().equals(later.keyPositions())
+                && IntStream.range(0, later.columns.size())
+                        .allMatch(i -> names.getOrDefault(later.layout.position(i), later.columns.get(i))
+                                .equals(later.columns.get(i)));
+    }
+
+    private List<Integer> keyPositions() {
+        return keyColumns.stream().map(layout::position).toList();
     }
 
     String rowJson(Row row) {
