@@ -235,8 +235,10 @@ public final class SafePointPropagator {
         } else if (region.getSafePoint() < safePoint) {
             move(peer, RegionEntry.newBuilder().setSafePoint(safePoint));
         } else if (closed < safePoint && !progress.isResolved(region, safePoint)) {
-            StaleLockResolver.Walk walk = new StaleLockResolver.Walk(work.data(), region, safePoint);
-            begin(peer, true, () -> readLocks(peer, region, safePoint, walk));
+            // The scan may wait in the queue until the next safe point has arrived, about which it says nothing.
+            long below = safePoint;
+            StaleLockResolver.Walk walk = new StaleLockResolver.Walk(work.data(), region, below);
+            begin(peer, true, () -> readLocks(peer, region, below, walk));
         } else {
             Sweep next = peer.safePoint().garbage.next(work.data(), region, peer.load(), sweepsAt, spanBytes, nowNs);
             if (next != null) {
