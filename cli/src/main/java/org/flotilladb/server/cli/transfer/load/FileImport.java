@@ -44,6 +44,7 @@ public final class FileImport implements AutoCloseable {
     private PrintStream report;
     private BooleanSupplier cancelled;
     private TableName table;
+    private volatile boolean tableExists;
     private FileSurvey survey;
 
     /** Whether the table has refused a row, so that the last transaction is certainly not committed. */
@@ -61,7 +62,7 @@ public final class FileImport implements AutoCloseable {
         }
         this.file = file;
         this.options = options;
-        this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations));
+        this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations, () -> !tableExists));
     }
 
     /** Returns whether all rows were imported. */
@@ -73,6 +74,7 @@ public final class FileImport implements AutoCloseable {
         table = options.table == null
                 ? TableName.ofFile(connection, Path.of(file.source().name()))
                 : TableName.parse(connection, options.table);
+        tableExists = table.exists(connection);
         survey = surveyTask.result();
         SourceRow malformed = survey.firstMalformed();
         if (malformed != null && options.errors == null) {
@@ -83,7 +85,7 @@ public final class FileImport implements AutoCloseable {
             throw new CliException("the file has no rows (" + file.description() + "). If its header is a row, add"
                     + " --no-header. Nothing was imported.");
         }
-        ImportPlan plan = new ImportPlan(connection, table, survey, options);
+        ImportPlan plan = new ImportPlan(connection, table, !tableExists, survey, options);
         plan.print(report);
         if (options.dryRun) {
             report.println("Nothing was imported (--dry-run).");

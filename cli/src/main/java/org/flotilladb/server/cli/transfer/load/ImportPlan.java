@@ -42,13 +42,14 @@ final class ImportPlan {
     private final List<String> notes;
     private final List<TableColumn> primaryKey = new ArrayList<>();
 
-    ImportPlan(Connection connection, TableName table, FileSurvey survey, ImportOptions options) throws SQLException {
+    ImportPlan(Connection connection, TableName table, boolean createsTable, FileSurvey survey, ImportOptions options)
+            throws SQLException {
         this.survey = survey;
         this.options = options;
         this.table = table;
         this.names = new SqlNames(connection);
         this.notes = new ArrayList<>(survey.notes());
-        this.createsTable = !table.exists(connection);
+        this.createsTable = createsTable;
         if (createsTable) {
             planNewTable();
         } else {

@@ -55,6 +55,9 @@ final class ColumnProfile {
     private final Map<String, String> spellings = new HashMap<>();
     private long addresses;
 
+    /** False if only the notations matter. The sizes, styles and spellings of the values then stay incomplete. */
+    private boolean choosesType;
+
     /** Whether a date with slashes or hyphens has two meanings. With points, the day is first unless something shows otherwise. */
     boolean hasOpenDateOrder;
 
@@ -76,7 +79,8 @@ final class ColumnProfile {
         return addresses == of(Family.NUMBER).count();
     }
 
-    void add(long line, String value, SourceRow.Kind kind) {
+    void add(long line, String value, SourceRow.Kind kind, boolean needsType) {
+        choosesType = needsType;
         if (!value.isEmpty()) {
             of(classify(line, value, kind)).add(line, value);
         }
@@ -107,7 +111,7 @@ final class ColumnProfile {
         if (time == null) {
             return Family.TEXT;
         }
-        if (!(time instanceof LocalTime)) {
+        if (choosesType && !(time instanceof LocalTime)) {
             spelledDate(line, value);
             if (time instanceof LocalDate || time.getLong(ChronoField.NANO_OF_DAY) == 0) {
                 spelled(line, value, "midnight", time instanceof LocalDate ? "omitted" : "written");
@@ -159,7 +163,7 @@ final class ColumnProfile {
     /** Returns null if the value is not a number. */
     private Family number(long line, String value, boolean isLiteral) {
         if (NumberText.isSmallInteger(value)) {
-            for (int i = 0; i < numberStyles.length && !isLiteral; i++) {
+            for (int i = 0; i < numberStyles.length && !isLiteral && choosesType; i++) {
                 numberStyles[i].addSmallInteger(line, value);
             }
             return NumberText.looksLikeCode(value) ? Family.CODE : small(value);
@@ -187,7 +191,7 @@ final class ColumnProfile {
 
     /** @param value null for a number of JSON, whose syntax says that only its value matters */
     private void measure(long line, String value, String plain, int notation) {
-        if (plain == null) {
+        if (plain == null || !choosesType) {
             return;
         }
         BigDecimal number = new BigDecimal(plain);

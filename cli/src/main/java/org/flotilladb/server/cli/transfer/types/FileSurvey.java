@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -39,13 +40,14 @@ public final class FileSurvey {
      */
     public record ChosenType(String sql, String reason) {}
 
-    public FileSurvey(RowFile file, NotationOptions options) throws IOException {
+    /** @param needsTypes becomes false when it is known that {@link #type} will not be called, which halves the work for each value */
+    public FileSurvey(RowFile file, NotationOptions options, BooleanSupplier needsTypes) throws IOException {
         this.file = file;
         this.options = options;
         try (RowSource in = file.open()) {
             SourceRow last = null;
             for (SourceRow row = in.next(); row != null; row = in.next()) {
-                add(row, in.names().size());
+                add(row, in.names().size(), needsTypes.getAsBoolean());
                 last = row;
             }
             names = in.names();
@@ -59,7 +61,7 @@ public final class FileSurvey {
         widen(names.size());
     }
 
-    private void add(SourceRow row, int columns) {
+    private void add(SourceRow row, int columns, boolean needsTypes) {
         rows++;
         if (row.problem() != null) {
             firstMalformed = firstMalformed == null ? row : firstMalformed;
@@ -69,7 +71,7 @@ public final class FileSurvey {
         for (int i = 0; i < columns; i++) {
             String value = row.value(i);
             if (value != null) {
-                profiles.get(i).add(row.line(), value, row.kind(i));
+                profiles.get(i).add(row.line(), value, row.kind(i), needsTypes);
             }
         }
     }
@@ -118,7 +120,7 @@ public final class FileSurvey {
             ColumnProfile.Family family = mostFrequent(profiles.get(i));
             if (names.get(i) != null && hasValues(i) && family != ColumnProfile.Family.TEXT) {
                 ColumnProfile name = new ColumnProfile();
-                name.add(0, names.get(i), SourceRow.Kind.FIELD);
+                name.add(0, names.get(i), SourceRow.Kind.FIELD, false);
                 if (name.of(ColumnProfile.Family.TEXT).any()) {
                     return false;
                 }

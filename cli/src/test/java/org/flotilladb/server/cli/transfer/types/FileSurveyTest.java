@@ -34,7 +34,7 @@ class FileSurveyTest {
         String text = values.stream().map(value -> '"' + value + "\"\n").collect(Collectors.joining("", "c\n", ""));
         try (SourceFile file = SourceFile.of(
                 Files.writeString(directory.resolve("t.csv"), text).toString())) {
-            return new FileSurvey(new RowFile(file, new ReadOptions()), new NotationOptions());
+            return new FileSurvey(new RowFile(file, new ReadOptions()), new NotationOptions(), () -> true);
         }
     }
 
