@@ -21,10 +21,15 @@ final class ChangeCheckpoint {
     /** Has the {@link #references}. A release that reads only the first format would commit them unchecked. */
     private static final int FORMAT_WITH_REFERENCES = 2;
 
+    /** The same, for a new table whose indexes follow its rows. An earlier release would take them for complete. */
+    private static final int FORMAT_WITHOUT_ENTRIES = 3;
+
     /** Checkpoints store the names. */
     enum Phase {
-        /** The job converts the existing rows. */
+        /** The job fills a new table. Or it checks the existing rows, and builds indexes for them. */
         COPY,
+        /** The job builds the indexes of the new table. */
+        BUILD_INDEXES,
         /** The job checks the converted rows against its new foreign keys. */
         FIND_PARENTS,
         /** The job processes the change logs, and then commits the new catalog. */
@@ -114,9 +119,23 @@ final class ChangeCheckpoint {
         rowsDone = 0;
     }
 
-    /** Begins the phase after {@link Phase#COPY}. */
-    void endCopy() {
+    /** Begins the phase after the last batch of rows. */
+    void endCopy(ChangePlan plan) {
+        if (plan.newIndexes().isEmpty()) {
+            endRows();
+        } else {
+            begin(Phase.BUILD_INDEXES);
+        }
+    }
+
+    /** Begins the phase in which all rows have their entries. */
+    void endRows() {
         begin(references.isEmpty() ? Phase.CATCH_UP : Phase.FIND_PARENTS);
+    }
+
+    private boolean fillsNewTable() {
+        return hiddenPrefixes.stream()
+                .anyMatch(prefix -> Arrays.equals(prefix, CatalogKeys.tablePrefix(database, newTable)));
     }
 
     /** Returns the numbers of the tables whose writers fill a change log, the changed table first. */
@@ -131,7 +150,9 @@ final class ChangeCheckpoint {
 
     byte[] toBytes() {
         RowWriter out = new RowWriter();
-        out.number(references.isEmpty() ? FORMAT : FORMAT_WITH_REFERENCES);
+        boolean lacksEntries = fillsNewTable() && (phase == Phase.COPY || phase == Phase.BUILD_INDEXES);
+        int format = lacksEntries ? FORMAT_WITHOUT_ENTRIES : references.isEmpty() ? FORMAT : FORMAT_WITH_REFERENCES;
+        out.number(format);
         statement.write(out);
         List.of(sourceTable, newTable, idsAbove, allowsMainColumn ? 1L : 0L, rowsDone, queryRuns, highestIndex)
                 .forEach(out::number);
@@ -144,7 +165,7 @@ final class ChangeCheckpoint {
             out.text(key.name());
             out.number(key.id());
         });
-        if (!references.isEmpty()) {
+        if (format != FORMAT) {
             out.text(references);
             write(out, parents, out::number);
         }
@@ -155,7 +176,7 @@ final class ChangeCheckpoint {
     static ChangeCheckpoint of(long database, byte[] stored) {
         RowReader in = new RowReader(stored);
         long format = in.number();
-        if (format != FORMAT && format != FORMAT_WITH_REFERENCES) {
+        if (format < FORMAT || format > FORMAT_WITHOUT_ENTRIES) {
             return null;
         }
         ChangeCheckpoint state = new ChangeCheckpoint(database, JobStatement.read(in));
@@ -170,11 +191,10 @@ final class ChangeCheckpoint {
         state.phase = Phase.valueOf(in.text());
         state.nextKey = state.readKey(in);
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
-        state.mayKeepRows = state.hiddenPrefixes.stream()
-                .noneMatch(prefix -> Arrays.equals(prefix, CatalogKeys.tablePrefix(database, state.newTable)));
+        state.mayKeepRows = !state.fillsNewTable();
         state.sequences = read(in, in::block);
         state.foreignKeys = read(in, () -> new ForeignKey(in.text(), in.number()));
-        if (format == FORMAT_WITH_REFERENCES) {
+        if (format != FORMAT) {
             state.references = in.text();
             state.parents = read(in, in::number);
         }

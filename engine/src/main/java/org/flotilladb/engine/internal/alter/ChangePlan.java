@@ -129,6 +129,11 @@ final class ChangePlan implements AutoCloseable {
         return target;
     }
 
+    /** 0 if it is unknown. */
+    long estimatedRows() {
+        return source == null ? 0 : source.estimatedRows();
+    }
+
     List<EntryIndex> newIndexes() {
         return newIndexes;
     }

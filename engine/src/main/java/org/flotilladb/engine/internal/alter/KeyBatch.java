@@ -12,7 +12,9 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 /** The keys and values that one transaction of a job processes. Immutable. */
 final class KeyBatch {
 
-    static final int MAX_KEYS = 2000;
+    /** With the record of the job they fit one request. */
+    static final int MAX_KEYS = 4000;
+
     static final long MAX_BYTES = 1 << 20;
 
     private final List<byte[]> keys = new ArrayList<>();

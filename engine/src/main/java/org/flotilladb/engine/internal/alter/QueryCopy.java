@@ -2,7 +2,9 @@ package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -37,6 +39,9 @@ final class QueryCopy implements ResultTarget {
     private long pendingBytes;
     private long rowCount;
 
+    /** At least the highest number of a written row. */
+    private long highestNumber = Long.MIN_VALUE;
+
     QueryCopy(FlotillaDatabase database, ChangePlan plan, BatchRunner batches, LeasedJob job) {
         this.plan = plan;
         this.target = plan.target();
@@ -69,7 +74,7 @@ final class QueryCopy implements ResultTarget {
         plan.run().returnUnusedValues();
         batches.run((transaction, next, maxKeys) -> {
             next.sequences = plan.run().newSequences();
-            next.endCopy();
+            next.endCopy(plan);
         });
     }
 
@@ -141,7 +146,7 @@ final class QueryCopy implements ResultTarget {
                 if (target.getMainIndexColumn() != SearchRow.ROWID_INDEX) {
                     checkPrimaryKeys(transaction, batch);
                 }
-                copier.add(transaction, batch);
+                batch.forEach(row -> copier.putRow(transaction, row));
                 next.rowsDone += batch.size();
                 next.sequences = plan.run().newSequences();
             });
@@ -149,17 +154,22 @@ final class QueryCopy implements ResultTarget {
         }
     }
 
+    /** The rows of most queries ascend, and then need no lookups. */
     private void checkPrimaryKeys(KeyTransaction transaction, List<Row> rows) {
-        List<byte[]> stored = transaction.getAll(
-                rows.stream().map(row -> target.rowKey(row.getKey())).toList());
+        Iterator<byte[]> stored = transaction
+                .getAll(rows.stream()
+                        .filter(row -> row.getKey() <= highestNumber)
+                        .map(row -> target.rowKey(row.getKey()))
+                        .toList())
+                .iterator();
         Set<Long> numbers = new HashSet<>();
-        for (int i = 0; i < rows.size(); i++) {
-            Row row = rows.get(i);
-            if (stored.get(i) != null || !numbers.add(row.getKey())) {
+        for (Row row : rows) {
+            if ((row.getKey() <= highestNumber && stored.next() != null) || !numbers.add(row.getKey())) {
                 throw DbException.get(
                         ErrorCode.DUPLICATE_KEY_1,
                         "PRIMARY KEY ON " + target.getTraceSQL() + " VALUES (" + row.getKey() + ")");
             }
         }
+        highestNumber = Math.max(highestNumber, Collections.max(numbers));
     }
 }

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -58,15 +57,19 @@ final class RowCopier {
         this.changeLog = hasSource ? state.changeLog(state.sourceTable, job.id()) : null;
     }
 
-    /**
-     * Copies the rows of a batch that was read from the table.
-     *
-     * @param entries receives the index entries that need not be unique
-     */
-    void copy(KeyTransaction transaction, KeyBatch rows, BiConsumer<byte[], byte[]> entries) {
-        List<Row> converted = new ArrayList<>(rows.size());
-        rows.forEach((key, value) -> converted.add(convert(KeyBytes.signedAt(key, sourceRows.length), value)));
-        add(transaction, converted, entries);
+    /** Converts and checks the rows of a batch that was read from the table. A new table gets them, without their index entries. */
+    void copy(KeyTransaction transaction, KeyBatch rows) {
+        rows.forEach((key, value) -> putRow(transaction, convert(KeyBytes.signedAt(key, sourceRows.length), value)));
+    }
+
+    /** Does nothing unless the job fills a new table. */
+    void putRow(KeyTransaction transaction, Row row) {
+        if (plan.writesRows()) {
+            // The batch may be written again, and must then refer to the original LOBs.
+            Row stored = Row.get(row.getValueList().clone(), 0, row.getKey());
+            targetLobs.insertCopy(lobs, transaction, stored, checkCanceled);
+            transaction.put(target.rowKey(row.getKey()), RowLimits.encode(target, stored));
+        }
     }
 
     private Row convert(long number, byte[] value) {
@@ -151,21 +154,12 @@ final class RowCopier {
         }
     }
 
-    /** Writes rows of the new definition. Throws if they violate a unique index. */
-    void add(KeyTransaction transaction, List<Row> rows) {
-        add(transaction, rows, transaction::put);
-    }
-
-    private void add(KeyTransaction transaction, List<Row> rows, BiConsumer<byte[], byte[]> entries) {
+    /** Writes rows of the new definition with their entries. Throws if they violate a unique index. */
+    private void add(KeyTransaction transaction, List<Row> rows) {
         List<UniqueEntry> unique = new ArrayList<>();
         for (Row row : rows) {
-            if (plan.writesRows()) {
-                // The batch may be written again, and must then refer to the original LOBs.
-                Row stored = Row.get(row.getValueList().clone(), 0, row.getKey());
-                targetLobs.insertCopy(lobs, transaction, stored, checkCanceled);
-                transaction.put(target.rowKey(row.getKey()), RowLimits.encode(target, stored));
-            }
-            forEachEntry(row, unique, key -> entries.accept(key, EntryIndex.entryValue(row)));
+            putRow(transaction, row);
+            forEachEntry(row, unique, key -> transaction.put(key, EntryIndex.entryValue(row)));
         }
         List<byte[]> owners =
                 transaction.getAll(unique.stream().map(UniqueEntry::key).toList());

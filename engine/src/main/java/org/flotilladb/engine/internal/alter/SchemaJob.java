@@ -124,7 +124,7 @@ final class SchemaJob {
         }
         try (ChangePlan plan = batches.read(this::plan)) {
             TableCopy copy = new TableCopy(database, plan, batches, job);
-            copy.copyRows();
+            copy.passRows();
             copy.findParents();
             if (plan.writesRows()) {
                 database.statistics().analyze(batches.state().newTable);
@@ -143,7 +143,7 @@ final class SchemaJob {
             next.references = plan.references();
             next.parents = plan.parents();
             if (next.phase != ChangeCheckpoint.Phase.COPY) {
-                next.endCopy();
+                next.endRows();
             }
             edit.logChanges(next.parents, job.id());
             edit.lockJob(job.id());

@@ -39,72 +39,35 @@ final class TableCopy {
         this.sourceRows = CatalogKeys.rows(database.id(), state.sourceTable);
     }
 
-    /** Copies the rows that exist now. Later ones are in the change log. */
-    void copyRows() throws SQLException {
-        byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, sourceRows));
-        while (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
-            new Run(end).copy();
+    /** Copies or checks the rows that exist now, and builds the new indexes. Later rows are in the change log. */
+    void passRows() throws SQLException {
+        if (plan.writesRows() || plan.newIndexes().isEmpty()) {
+            convertRows();
+        }
+        ChangeCheckpoint.Phase phase = batches.state().phase;
+        if (phase == ChangeCheckpoint.Phase.COPY || phase == ChangeCheckpoint.Phase.BUILD_INDEXES) {
+            new IndexBuild(plan, batches, job, copier).run();
         }
     }
 
-    /**
-     * The rows between two checkpoints. For a new table this is one batch, because a second conversion may give other rows. For new
-     * indexes it has as many rows as their entries fit the memory. A run that is repeated after a crash may leave the entries of
-     * earlier values, but the change log names these.
-     */
-    private final class Run {
-        private final byte[] end;
-        private final SortedEntries entries = new SortedEntries();
-        private long rowsDone = batches.state().rowsDone;
-
-        /** The next row; null after the last one. */
-        private byte[] from = batches.state().nextKey.length == 0 ? sourceRows : batches.state().nextKey;
-
-        private KeyBatch lastRead;
-        private int lastWritten;
-
-        Run(byte[] end) {
-            this.end = end;
-        }
-
-        void copy() throws SQLException {
-            do {
-                job.progress("copying rows", rowsDone, plan.source().estimatedRows());
-                batches.runPaced(this::copyBatch);
-                rowsDone += lastRead.size();
-                from = lastRead.next();
-            } while (entries.size() > 0 && !entries.isFull() && from != null);
-            entries.sort();
-            for (int written = 0; written < entries.size(); written = lastWritten) {
-                int first = written;
-                batches.runPaced((transaction, next, maxKeys) -> {
-                    transaction.owns(next.hiddenPrefixes);
-                    lastWritten = entries.write(transaction::put, first, maxKeys);
-                    if (lastWritten == entries.size()) {
-                        advance(next, rowsDone, from);
-                    }
-                });
-            }
-        }
-
-        private void copyBatch(KeyTransaction transaction, ChangeCheckpoint next, int maxKeys) throws SQLException {
-            transaction.owns(next.hiddenPrefixes);
-            lastRead = KeyBatch.ofRows(transaction, from, end, maxKeys);
-            evaluate(
-                    transaction,
-                    next,
-                    () -> copier.copy(transaction, lastRead, plan.writesRows() ? transaction::put : entries::add));
-            if (entries.size() == 0) {
-                advance(next, rowsDone + lastRead.size(), lastRead.next());
-            }
-        }
-
-        private static void advance(ChangeCheckpoint next, long rowsDone, byte[] nextKey) {
-            next.rowsDone = rowsDone;
-            next.nextKey = nextKey;
-            if (nextKey == null) {
-                next.endCopy();
-            }
+    /** Each batch commits its checkpoint, because a second conversion may give other rows. */
+    private void convertRows() throws SQLException {
+        byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, sourceRows));
+        while (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
+            job.progress(
+                    plan.writesRows() ? "copying rows" : "reading rows",
+                    batches.state().rowsDone,
+                    plan.estimatedRows());
+            batches.runPaced((transaction, next, maxKeys) -> {
+                KeyBatch rows = KeyBatch.ofRows(
+                        transaction, next.nextKey.length == 0 ? sourceRows : next.nextKey, end, maxKeys);
+                evaluate(transaction, next, () -> copier.copy(transaction, rows));
+                next.rowsDone += rows.size();
+                next.nextKey = rows.next();
+                if (rows.next() == null) {
+                    next.endCopy(plan);
+                }
+            });
         }
     }
 
@@ -112,9 +75,9 @@ final class TableCopy {
     void findParents() throws SQLException {
         KeySpaceTable target = plan.target();
         byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, target.rowsPrefix()));
-        long total = plan.source() == null ? 0 : plan.source().estimatedRows();
+
         while (batches.state().phase == ChangeCheckpoint.Phase.FIND_PARENTS) {
-            job.progress("validating foreign keys", batches.state().rowsDone, total);
+            job.progress("validating foreign keys", batches.state().rowsDone, plan.estimatedRows());
             batches.runPaced((transaction, next, maxKeys) -> {
                 KeyBatch batch = KeyBatch.ofRows(
                         transaction, next.nextKey.length == 0 ? target.rowsPrefix() : next.nextKey, end, maxKeys);

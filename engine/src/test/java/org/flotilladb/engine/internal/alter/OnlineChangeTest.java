@@ -339,7 +339,7 @@ class OnlineChangeTest {
         betweenBatches(commit -> {
             long checked = StoredJobs.rowsWithParents(otherProcess);
             // The last batch of the table t, or of a new table with 10,001 rows.
-            if (((checked > 200 && checked < ROWS) || checked == 10_000) && !hasRun.getAndSet(true)) {
+            if (((checked > 200 && checked < ROWS) || checked == 8_000) && !hasRun.getAndSet(true)) {
                 statements.run();
             }
         });

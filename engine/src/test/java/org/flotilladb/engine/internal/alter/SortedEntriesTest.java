@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SortedEntriesTest {
 
@@ -15,11 +15,11 @@ class SortedEntriesTest {
     private static final byte[] BYTES = {0, 0, 0, 1, 127, -128, -1};
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 20_000})
-    void entriesAreWrittenInTheOrderOfTheirKeys(int count) {
+    @CsvSource({"0, 1000", "1, 1", "2, 1", "20000, 1000000", "20000, 5000"})
+    void entriesComeInTheOrderOfTheirKeys(int count, int maxBytes) {
         long seed = Long.getLong("flotilla.seed", 1);
         Random random = new Random(seed);
-        SortedEntries entries = new SortedEntries();
+        SortedEntries entries = new SortedEntries(maxBytes);
         List<String> added = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] key = new byte[random.nextInt(20)];
@@ -31,13 +31,17 @@ class SortedEntriesTest {
             added.add(text(key, value));
         }
 
-        entries.sort();
-        List<String> written = new ArrayList<>();
-        for (int next = 0; next < entries.size(); ) {
-            next = entries.write((key, value) -> written.add(text(key, value)), next, 300);
+        List<String> keys = new ArrayList<>();
+        List<String> found = new ArrayList<>();
+        try (entries) {
+            entries.sorted().forEachRemaining(entry -> {
+                keys.add(HexFormat.of().formatHex(entry.getKey()));
+                found.add(text(entry.getKey(), entry.getValue()));
+            });
         }
 
-        assertEquals(added.stream().sorted().toList(), written, "seed " + seed);
+        assertEquals(keys.stream().sorted().toList(), keys, "seed " + seed);
+        assertEquals(added.stream().sorted().toList(), found.stream().sorted().toList(), "seed " + seed);
     }
 
     private static String text(byte[] key, byte[] value) {
