@@ -11,6 +11,7 @@ public enum Optimization {
     EARLY_VALUES,
     LATER_LOCKS,
     BULK_COMMIT,
+    SORTED_RUNS,
     SPANNING_REQUESTS,
     REMOTE_NEWEST_READS,
     NEAREST_REPLICA,

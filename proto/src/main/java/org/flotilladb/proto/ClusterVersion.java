@@ -55,9 +55,6 @@ public final class ClusterVersion {
     /** Requests for smaller chunks of a Raft snapshot. */
     public static final int SNAPSHOT_CHUNK_SIZES = 5;
 
-    /** Prewrites that name the prefixes which only their transaction writes. */
-    public static final int OWNED_PREFIXES = 6;
-
     /** Requests for the sessions of other processes, and for the lock waits of a Store. */
     public static final int INQUIRIES = 6;
 
@@ -84,6 +81,9 @@ public final class ClusterVersion {
 
     /** Tables whose columns were changed without a copy, and programs for their rows. */
     public static final int ROW_LAYOUTS = 8;
+
+    /** Log entries with sorted runs. */
+    public static final int SORTED_RUNS = 8;
 
     /** The highest version that this release knows. */
     public static final int HIGHEST = 8;

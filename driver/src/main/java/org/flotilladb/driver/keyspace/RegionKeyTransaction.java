@@ -299,11 +299,6 @@ final class RegionKeyTransaction implements StatementTransaction {
     }
 
     @Override
-    public void owns(List<byte[]> prefixes) {
-        transaction.buffer().own(prefixes);
-    }
-
-    @Override
     public void changesCatalog() {
         transaction.buffer().markCatalogChange();
     }

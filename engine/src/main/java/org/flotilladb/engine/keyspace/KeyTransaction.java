@@ -62,12 +62,6 @@ public interface KeyTransaction {
      */
     void makesRoom();
 
-    /**
-     * Declares that no other transaction writes keys with these prefixes while this one runs. The commit may then skip the search
-     * for conflicts of a {@link #put}, which is a seek for each key.
-     */
-    void owns(List<byte[]> prefixes);
-
     /** Declares that the transaction commits a DDL statement. All statements of all processes depend on its locks. */
     void changesCatalog();
 

@@ -58,9 +58,6 @@ public abstract class PlainTransaction implements StatementTransaction {
     public void makesRoom() {}
 
     @Override
-    public void owns(List<byte[]> prefixes) {}
-
-    @Override
     public void changesCatalog() {}
 
     @Override

@@ -126,6 +126,11 @@ public interface KvStore extends KvReader, AutoCloseable {
         /** Deletes {@code [start, end)}. */
         void deleteRange(Family family, byte[] start, byte[] end);
 
+        /** Returns this batch for many writes between two stored keys. Caches then forget this span, and do not follow each write. */
+        default KvBatch replacing(byte[] first, byte[] last) {
+            return this;
+        }
+
         boolean isEmpty();
     }
 }

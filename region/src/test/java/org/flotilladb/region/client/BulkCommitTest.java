@@ -1,6 +1,7 @@
 package org.flotilladb.region.client;
 
 import static org.flotilladb.region.client.VirtualStore.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -42,7 +43,7 @@ class BulkCommitTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"a", "z299"})
+    @ValueSource(strings = {"a", "z0", "z150", "z299", "z99"})
     void conflictInEitherRegionLeavesNothing(String key) {
         Transaction load = load(client);
         Transaction newer = client.begin(false);
@@ -99,7 +100,7 @@ class BulkCommitTest {
     void twoPhasesFindTheCommitWhoseResponsesWereLost() {
         cluster.losesResponse = BulkCommitTest::isOnePhase;
         Transaction load = load(client);
-        load.buffer().own(List.of(bytes("z")));
+
         cluster.done(load.commit());
         assertEquals(List.of(), cluster.lockedKeys());
         assertEquals(NEW, read(client.begin(false)));
@@ -136,10 +137,10 @@ class BulkCommitTest {
     }
 
     @Test
-    void repeatedRequestWithOwnedKeysWritesNothing() {
+    void repeatedRequestWritesNothing() {
         cluster.losesResponse = once(BulkCommitTest::isOnePhase);
         Transaction load = load(client);
-        load.buffer().own(List.of(bytes("z")));
+
         long before = cluster.store.counters().get(StoreCounter.ONE_PHASE_COMMITS);
         cluster.done(load.commit());
         assertEquals(
@@ -148,14 +149,22 @@ class BulkCommitTest {
     }
 
     @Test
-    void leaderSearchesNoVersionsOfOwnedKeys() {
-        Transaction load = load(client);
-        load.buffer().own(List.of(bytes("z")));
-        Transaction intruder = client.begin(false);
-        intruder.put(bytes("z299"), bytes("newer"));
-        cluster.done(intruder.commit());
+    void runKeepsLargeValuesAndTheRowsBetweenItsKeys() {
+        Transaction earlier = client.begin(false);
+        earlier.put(bytes("z1500"), bytes("between"));
+        cluster.done(earlier.commit());
+        Transaction load = client.begin(false);
+        for (int i = 0; i < 2 * KEYS; i++) {
+            load.insert(bytes("z" + i), new byte[3 * i]);
+        }
+
         cluster.done(load.commit());
-        assertEquals(NEW, read(client.begin(false)));
+
+        Transaction reader = client.begin(false);
+        assertArrayEquals(bytes("between"), cluster.done(reader.get(bytes("z1500"))));
+        for (int i = 0; i < 2 * KEYS; i++) {
+            assertArrayEquals(new byte[3 * i], cluster.done(reader.get(bytes("z" + i))));
+        }
     }
 
     @Test

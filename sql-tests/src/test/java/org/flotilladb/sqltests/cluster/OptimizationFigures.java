@@ -69,6 +69,7 @@ class OptimizationFigures {
         compare(Optimization.EARLY_VALUES, application, "INSERT INTO ordered (n) VALUES (?)", 10, this::anyId);
         application.setAutoCommit(false);
         compare(Optimization.LATER_LOCKS, application, "INSERT INTO ordered (n) VALUES (?)", 1, this::anyId);
+        compare(Optimization.SORTED_RUNS, client, "INSERT INTO loaded VALUES (?1, MOD(?1, 100))", 1000, () -> ++lastId);
         compare(Optimization.BULK_COMMIT, client, "INSERT INTO loaded VALUES (?1, MOD(?1, 100))", 1000, () -> ++lastId);
         // Five rows, each in a Region of its own.
         compare(

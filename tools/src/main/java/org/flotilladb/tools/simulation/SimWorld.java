@@ -466,6 +466,9 @@ final class SimWorld {
         if (random.fork("changes").nextInt(3) == 0 || failPoints.hit("changes-followed")) {
             new ChangeFollower(this, random.fork("follower")).start();
         }
+        if (failPoints.hit("each-commit-is-bulk")) {
+            new RacingLoads(this, random.fork("racing loads")).start();
+        }
         new LateStatusChecks(this, random.fork("late questions")).start();
         runUntil(time.nowNs() + settings.workMs() * MS, () -> false);
     }

@@ -81,6 +81,13 @@ class SeededBugsTest {
                 arguments("unknown-as-failed", DRAWN),
                 arguments("secondaries-before-primary", DRAWN),
                 arguments("bulk-without-timestamp", DRAWN),
+                arguments("run-over-versions", DRAWN),
+                arguments("run-over-locks", DRAWN),
+                arguments("run-over-latches", DRAWN),
+                arguments("run-not-latched", DRAWN),
+                arguments("run-has-primary", DRAWN),
+                arguments("run-span-cached", DRAWN),
+                arguments("run-not-recent", DRAWN),
                 arguments("async-max-ts-unseen", DRAWN),
                 arguments("async-latches-invisible", DRAWN),
                 arguments("async-commit-ts-of-one-region", DRAWN),
@@ -158,8 +165,11 @@ class SeededBugsTest {
             settings = faults.isEmpty() ? settings : settings.withFaults(faults);
             settings = MOVING.contains(bug) ? settings.withMoving(true) : settings;
             settings = DIRECTED.contains(bug) ? settings.withDirected(true) : settings;
-            settings = bug.startsWith("bulk-") ? settings.withBug("each-commit-is-bulk") : settings;
-            if (bug.startsWith("changes-") || bug.startsWith("recent-")) {
+            settings = bug.startsWith("bulk-") || bug.startsWith("run-")
+                    ? settings.withBug("each-commit-is-bulk")
+                    : settings;
+
+            if (bug.startsWith("changes-") || bug.contains("recent")) {
                 settings = settings.withBug("changes-followed");
                 settings = bug.contains("eviction") ? settings.withBug("few-recent-versions") : settings;
             }

@@ -116,12 +116,13 @@ class SimulationTest {
                 totals::toString);
     }
 
-    /** The workloads have few keys, so a switch gives their commits the protocol of loads. */
+    /** The workloads have few keys, so a switch gives their commits the protocol of loads, and makes runs of their new keys. */
     @Test
     @Tag("simulation")
     void bulkCommitsKeepInvariants() {
         Totals totals = new Totals();
-        long first = Long.getLong("flotilla.seed", 201);
+        // In seed 204 a scan for locks has counted for the safe point after its own.
+        long first = Long.getLong("flotilla.seed", 203);
         for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 2); seed++) {
             totals.add(SimulationRunner.run(SimulationSettings.of(seed).withBug("each-commit-is-bulk")));
         }

@@ -48,7 +48,6 @@ public final class WriteBuffer {
 
     private final InsertLocks insertLocks = new InsertLocks();
 
-    private List<ByteString> ownedPrefixes = List.of();
     private long lockBytes;
     private long otherBytes;
     private long takenBytes;
@@ -386,15 +385,6 @@ public final class WriteBuffer {
     /** Marks the transaction of a DDL statement, which does not use an async commit. */
     public void markCatalogChange() {
         changesCatalog = true;
-    }
-
-    /** Declares that no other transaction writes keys with these prefixes while this one runs. */
-    public void own(List<byte[]> prefixes) {
-        ownedPrefixes = prefixes.stream().map(ProtoBytes::wrap).toList();
-    }
-
-    public List<ByteString> ownedPrefixes() {
-        return ownedPrefixes;
     }
 
     public boolean changesCatalog() {

@@ -9,7 +9,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.Mutation;
@@ -143,9 +142,7 @@ final class Prewriter {
         keys.forEach(request::addMutations);
         liveOwners.forEach(request::addLookedInto);
         transaction.schemaVersions().forEach(request::addPlanned);
-        if (client.placement().clusterVersion() >= ClusterVersion.OWNED_PREFIXES) {
-            transaction.buffer().ownedPrefixes().forEach(request::addOwned);
-        }
+
         transaction.guards().forEach(request::addGuards);
         if (transaction.owner() != null) {
             request.setOwner(transaction.owner());

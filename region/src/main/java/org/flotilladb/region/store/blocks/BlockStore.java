@@ -220,7 +220,7 @@ public final class BlockStore implements KvStore {
 
     @Override
     public KvBatch batch() {
-        return new RowWrites(stored.batch());
+        return new RowWrites(stored.batch(), failPoints);
     }
 
     @Override

@@ -201,7 +201,7 @@ final class RowCache {
             return;
         }
         writes.replaced().forEach(span -> forget(batch, span));
-        List<RowChange> changes = writes.changes(batch, failPoints);
+        List<RowChange> changes = writes.changes(batch);
         changes.sort(RowChange.BY_KEY);
         history.add(changes, settings.memory().shareBytes());
         for (int from = 0, to; from < changes.size(); from = to) {

@@ -15,10 +15,12 @@ final class RowWrites implements KvBatch {
     private record Write(Family family, byte[] key, byte @Nullable [] value) {}
 
     final KvBatch stored;
+    private final FailPoints failPoints;
     private final List<Write> writes = new ArrayList<>();
     private final List<KeySpan> replaced = new ArrayList<>();
 
-    RowWrites(KvBatch stored) {
+    RowWrites(KvBatch stored, FailPoints failPoints) {
+        this.failPoints = failPoints;
         this.stored = stored;
     }
 
@@ -45,6 +47,12 @@ final class RowWrites implements KvBatch {
         if (isInBlocks(family)) {
             replaced.add(MvccKeys.userKeys(start, end));
         }
+    }
+
+    @Override
+    public KvBatch replacing(byte[] first, byte[] last) {
+        replaced.add(MvccKeys.userKeys(first, failPoints.hit("run-span-cached") ? first : last));
+        return stored;
     }
 
     @Override
@@ -79,7 +87,7 @@ final class RowWrites implements KvBatch {
     }
 
     /** In the order of the batch. Shared locks are omitted: they block no read. */
-    List<RowChange> changes(long batch, FailPoints failPoints) {
+    List<RowChange> changes(long batch) {
         List<RowChange> changes = new ArrayList<>(writes.size());
         for (Write write : writes) {
             byte[] key = write.key;

@@ -14,6 +14,7 @@ import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.ResolveLockRequest;
+import org.flotilladb.proto.SortedRun;
 import org.flotilladb.proto.WriteConflict;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -43,6 +44,7 @@ public final class MvccCommands {
     public static final class Writes {
         private final List<KeyWrite> list = new ArrayList<>();
         private final BitSet firstVersions = new BitSet();
+        private final List<SortedRun> runs = new ArrayList<>(0);
 
         /** Notes that the writes from a position on are the first version of a key. */
         public void markFirstVersion(int from) {
@@ -68,6 +70,11 @@ public final class MvccCommands {
                     .setKey(UnsafeByteOperations.unsafeWrap(key))
                     .setDelete(true)
                     .build());
+        }
+
+        /** The caller may add to them. */
+        public List<SortedRun> runs() {
+            return runs;
         }
 
         public List<KeyWrite> list() {

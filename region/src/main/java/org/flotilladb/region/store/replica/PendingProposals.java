@@ -89,6 +89,7 @@ public final class PendingProposals implements CommandLog {
         Consumer<RegionResponse> answer = rows.countingFirstVersions(writes, command.answer);
         if (!skipsLog(writes.list())) {
             RegionEntry.Builder entry = RegionEntry.newBuilder().addAllWrites(writes.list());
+            writes.runs().forEach(entry::addRuns);
             if (propose(answer, entry, null, bringRows, startTs, keys, response) && command.isGuarded) {
                 replica.guardedIndex = replica.node().lastIndex();
             }

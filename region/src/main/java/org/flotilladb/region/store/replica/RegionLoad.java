@@ -99,26 +99,25 @@ public final class RegionLoad {
 
     // ---- size ------------------------------------------------------------------------------------------------------
 
-    /** Adds writes that are being applied. */
+    /** Counts the writes of an applied entry. */
     public void wrote(List<KeyWrite> applied) {
-        long bytes = 0;
-        long keys = 0;
         for (KeyWrite write : applied) {
-            boolean version = write.getFamily() == Family.FAMILY_WRITE;
+            boolean isVersion = write.getFamily() == Family.FAMILY_WRITE;
             if (write.getFamily() == Family.FAMILY_LOCK) {
                 wroteLock(write);
-            } else if (!write.getDelete() && (version || write.getFamily() == Family.FAMILY_DEFAULT)) {
-                bytes += write.getKey().size() + write.getValue().size();
-                keys += version ? 1 : 0;
-                largeBytes += version ? 0 : write.getValue().size();
-                largeValues += version ? 0 : 1;
+            } else if (!write.getDelete() && (isVersion || write.getFamily() == Family.FAMILY_DEFAULT)) {
+                wroteValue(isVersion, write.getKey().size(), write.getValue().size());
             }
         }
-        if (bytes > 0) {
-            Size more = new Size(bytes, keys);
-            size = size.plus(more);
-            written = written.plus(more);
-        }
+    }
+
+    /** Counts a version, or the large value of one. */
+    void wroteValue(boolean isVersion, int keyBytes, int valueBytes) {
+        Size more = new Size((long) keyBytes + valueBytes, isVersion ? 1 : 0);
+        size = size.plus(more);
+        written = written.plus(more);
+        largeBytes += isVersion ? 0 : valueBytes;
+        largeValues += isVersion ? 0 : 1;
     }
 
     /** A deletion does not tell the size of its lock, so it takes the mean. */

@@ -7,6 +7,7 @@ import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.SortedRun;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.RegionData;
@@ -14,6 +15,8 @@ import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.mvcc.SortedRuns;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.txn.CommandReader;
 import org.flotilladb.region.store.txn.RegionTransactions;
@@ -46,6 +49,9 @@ final class RowApplier {
 
     void apply(RegionEntry command, KvBatch batch) {
         write(command.getWritesList(), new BitSet(0), batch);
+        for (int i = 0; i < command.getRunsCount(); i++) {
+            write(command.getRuns(i), batch);
+        }
         load.removed(command.getRemovedBytes(), command.getRemovedKeys());
         if (command.getRemovedBytes() > 0) {
             store.data()
@@ -115,6 +121,21 @@ final class RowApplier {
                 batch.put(family, key, value);
             }
         }
+    }
+
+    /** First versions make nothing obsolete, so garbage collection need not count them. */
+    private void write(SortedRun run, KvBatch batch) {
+        KvBatch inSpan = batch.replacing(
+                MvccKeys.prefix(run.getFirstKey().toByteArray()),
+                MvccKeys.prefix(run.getLastKey().toByteArray()));
+        CommandReader reader = store.failPoints().hit("run-not-recent") ? null : txn.reader();
+        SortedRuns.decode(run, (family, key, value) -> {
+            load.wroteValue(family == Family.WRITE, key.length, value.length);
+            if (reader != null) {
+                reader.apply(family, key, value);
+            }
+            inSpan.put(family, key, value);
+        });
     }
 
     private void countPruned(long bytes, long keys) {

@@ -47,7 +47,7 @@ final class UnappliedEntry {
     private static NavigableSet<byte[]> parse(byte[] data) {
         try {
             RegionEntry command = RegionEntry.parseFrom(data);
-            if (data.length > 0 && !RowApplier.changesOnlyRows(command)) {
+            if (command.getRunsCount() > 0 || (data.length > 0 && !RowApplier.changesOnlyRows(command))) {
                 return null;
             }
             NavigableSet<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);

@@ -36,6 +36,8 @@ public final class KeyLatches {
     /** Has either an exclusive hold, or the start timestamps of the transactions that share it. */
     private record Latch(Hold exclusive, List<Long> sharers) {}
 
+    private record Span(byte[] last, Hold hold) {}
+
     /** Comparable, so that keys with one hash code cost no linear search. */
     private static final class Key implements Comparable<Key> {
         private final byte[] bytes;
@@ -69,8 +71,32 @@ public final class KeyLatches {
     /** The latches for which a read may have to wait. Only they need an order, which the many of a large commit do not pay for. */
     private final ConcurrentSkipListMap<byte[], Hold> forReads = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
+    /** The latches of sorted runs, by their first keys. They overlap no other latch. */
+    private final ConcurrentSkipListMap<byte[], Span> spans = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+
     private Latch find(byte[] key) {
+        Span span = spanWith(key);
+        if (span != null) {
+            return new Latch(span.hold, List.of());
+        }
         return held.isEmpty() ? null : held.get(new Key(key));
+    }
+
+    private Span spanWith(byte[] key) {
+        Map.Entry<byte[], Span> below = spans.isEmpty() ? null : spans.floorEntry(key);
+        return below != null && Arrays.compareUnsigned(key, below.getValue().last) <= 0 ? below.getValue() : null;
+    }
+
+    /** The lowest latched key from this one on, or null. It passes all latches, so it suits only large commits. */
+    byte[] firstFrom(byte[] start) {
+        byte[] first = spanWith(start) != null ? start : spans.higherKey(start);
+        for (Key key : held.keySet()) {
+            if (Arrays.compareUnsigned(key.bytes, start) >= 0
+                    && (first == null || Arrays.compareUnsigned(key.bytes, first) < 0)) {
+                first = key.bytes;
+            }
+        }
+        return first;
     }
 
     /** Whether an entry that needs the key, exclusively or shared, must wait. */
@@ -104,6 +130,10 @@ public final class KeyLatches {
     }
 
     private void acquire(LatchedKey key, Hold hold) {
+        if (key.last() != null) {
+            spans.put(key.key(), new Span(key.last(), hold));
+            return;
+        }
         Latch latch = held.computeIfAbsent(
                 new Key(key.key()),
                 free -> key.shared() ? new Latch(null, new ArrayList<>(1)) : new Latch(hold, List.of()));
@@ -119,7 +149,13 @@ public final class KeyLatches {
     }
 
     void release(List<LatchedKey> keys) {
-        keys.forEach(key -> release(new Key(key.key()), key.sharedBy()));
+        for (LatchedKey key : keys) {
+            if (key.last() != null) {
+                spans.remove(key.key());
+            } else {
+                release(new Key(key.key()), key.sharedBy());
+            }
+        }
         if (keys.size() > KEPT_TABLE_KEYS && held.isEmpty()) {
             held = new LinkedHashMap<>();
         }
@@ -147,11 +183,12 @@ public final class KeyLatches {
      * first.
      */
     public boolean hides(byte[] key, long readTs) {
-        Hold hold = forReads.isEmpty() ? null : forReads.get(key);
+        Span span = spanWith(key);
+        Hold hold = span != null ? span.hold : forReads.isEmpty() ? null : forReads.get(key);
         return hold != null && hold.commitTs <= readTs;
     }
 
-    /** The first key in {@code [start, end)} for which a read at this timestamp must wait, or null. Any thread. */
+    /** A key in {@code [start, end)} for which a read at this timestamp must wait, or null. Any thread. */
     public byte[] firstHiding(byte[] start, byte[] end, long readTs) {
         return firstHiding(start, end, readTs, 0);
     }
@@ -169,11 +206,22 @@ public final class KeyLatches {
                 }
             }
         }
+        if (!spans.isEmpty()) {
+            for (var entry : (bound == null ? spans : spans.headMap(bound)).entrySet()) {
+                Span span = entry.getValue();
+                if (Arrays.compareUnsigned(start, span.last) <= 0
+                        && span.hold.commitTs <= readTs
+                        && span.hold.startTs != ownStartTs) {
+                    return Arrays.compareUnsigned(start, entry.getKey()) > 0 ? start : entry.getKey();
+                }
+            }
+        }
         return null;
     }
 
     void clear() {
         held = new LinkedHashMap<>();
         forReads.clear();
+        spans.clear();
     }
 }

@@ -160,4 +160,8 @@ public final class LockAuthority {
     void afterConfirmation(long regionId, Runnable resume) {
         waiting.put(regionId, resume);
     }
+
+    int clusterVersion() {
+        return clusterVersion.getAsInt();
+    }
 }

@@ -286,4 +286,9 @@ final class LockWaitQueue {
         commands.forEach(this::remove);
         return commands;
     }
+
+    /** Like {@link #wake}, for all keys of a span. */
+    void wakeWithin(byte[] first, byte[] last) {
+        List.copyOf(waiting.subMap(first, true, last, true).keySet()).forEach(this::wake);
+    }
 }

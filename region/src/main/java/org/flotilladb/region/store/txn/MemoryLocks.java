@@ -92,6 +92,11 @@ final class MemoryLocks {
         return lock == null || lock.holder.startTs == startTs ? 0 : lock.holder.startTs;
     }
 
+    /** The lowest locked key from this one on, or null. */
+    byte[] firstFrom(byte[] start) {
+        return locks.ceilingKey(start);
+    }
+
     /** Null if the key is free. */
     RowLock get(byte[] key) {
         return locks.isEmpty() ? null : locks.get(key);

@@ -19,6 +19,8 @@ import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.SortedRuns;
+import org.flotilladb.region.store.txn.RunSearch.Run;
 
 /**
  * One execution of a prewrite request or of a one-phase commit. The checks and the proposal are one step of the loop,
@@ -44,8 +46,17 @@ final class PrewriteCommand {
     private final long lockDeadlineNs;
     private final KvReader data;
     private final PrewriteResponse.Builder answer = PrewriteResponse.newBuilder();
-    private final List<LatchedKey> keys;
-    private final List<Write> remaining;
+
+    /** The keys of all mutations. */
+    private final List<byte[]> allKeys;
+
+    private List<Run> runs = List.of();
+
+    /** The mutations outside the runs, and their keys. */
+    private final List<Mutation> singles = new ArrayList<>();
+
+    private final List<LatchedKey> keys = new ArrayList<>();
+    private final List<Write> remaining = new ArrayList<>();
 
     /**
      * A mutation that this transaction has not written yet.
@@ -71,17 +82,22 @@ final class PrewriteCommand {
         this.nowNs = store.clock().nanoTime();
         this.lockDeadlineNs = command.arrivedNs + request.getWaitMs() * 1_000_000L;
         this.data = txn.reader();
-        this.keys = new ArrayList<>(request.getMutationsCount());
-        this.remaining = new ArrayList<>(request.getMutationsCount());
+        this.allKeys = new ArrayList<>(request.getMutationsCount());
     }
 
     /** Executes the command. It gets a response, becomes a proposal, or waits. */
     void run() {
+        if (!validation.rejects(command, request.getReadsList()) && checkAsyncCommit() && checkKeys()) {
+            runs = new RunSearch(txn, store, request, allKeys).find();
+            runSingles();
+        }
+    }
+
+    private void runSingles() {
         // The transaction's own records are checked first: a repeated request must get the result of the first one.
-        boolean passed = !validation.rejects(command, request.getReadsList())
-                && checkAsyncCommit()
-                && checkKeys()
+        boolean passed = checkLatches()
                 && checkOwnRecords()
+                && checkRunsCommit()
                 && checkFences()
                 && checkMemoryLocks()
                 && checkConflicts()
@@ -121,7 +137,6 @@ final class PrewriteCommand {
                                         "invalid prewrite: an async commit may only write or lock a few keys, and not in one phase"));
     }
 
-    /** Checks that the keys are valid and that no latch blocks them. */
     private boolean checkKeys() {
         byte[] before = null;
         for (Mutation mutation : request.getMutationsList()) {
@@ -134,7 +149,20 @@ final class PrewriteCommand {
                 return end(KeyError.newBuilder().setRefused(why));
             }
             before = key;
-            boolean shared = LockRecord.isShared(mutation.getKind());
+            allKeys.add(key);
+        }
+        return true;
+    }
+
+    /** Collects the keys outside the runs, and checks that no latch blocks them. */
+    private boolean checkLatches() {
+        for (int i = 0, run = 0; i < allKeys.size(); i++) {
+            if (run < runs.size() && runs.get(run).from() == i) {
+                i = runs.get(run++).to() - 1;
+                continue;
+            }
+            byte[] key = allKeys.get(i);
+            boolean shared = LockRecord.isShared(request.getMutations(i).getKind());
             LatchedKey latched = new LatchedKey(key, shared ? startTs : 0);
             if (store.failPoints().hit("async-latch-shared-with-itself")
                     ? txn.latches.blocks(key, shared)
@@ -147,9 +175,21 @@ final class PrewriteCommand {
                 txn.waitQueue.park(command, key, command.arrivedNs + YIELD_NS);
                 return false;
             }
+            singles.add(request.getMutations(i));
             keys.add(latched);
         }
         return true;
+    }
+
+    /** An earlier attempt in two phases has left locks, so all other keys need theirs, too. The command then begins again. */
+    private boolean checkRunsCommit() {
+        if (runs.isEmpty() || remaining.size() == keys.size()) {
+            return true;
+        }
+        runs = List.of();
+        List.of(singles, keys, remaining).forEach(List::clear);
+        runSingles();
+        return false;
     }
 
     /** Why a mutation is invalid, or null. */
@@ -173,10 +213,8 @@ final class PrewriteCommand {
         boolean areUnlocked = txn.reader().areUnlocked(keys, request.getTransactionSize());
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
-            Mutation mutation = request.getMutations(i);
-            Pair newest = versions != null
-                    ? versions[i]
-                    : areNew.get(i) || isOwned(mutation) ? null : MvccCommands.newest(data, key);
+            Mutation mutation = singles.get(i);
+            Pair newest = versions != null ? versions[i] : areNew.get(i) ? null : MvccCommands.newest(data, key);
             MvccCommands.Outcome outcome = MvccCommands.outcome(data, key, startTs, newest);
             if (outcome.committed() && !store.failPoints().hit("repeat-is-conflict")) {
                 answer.setOnePhaseCommitTs(outcome.commitTs());
@@ -200,18 +238,6 @@ final class PrewriteCommand {
             }
         }
         return true;
-    }
-
-    /** Whether no version of the key can conflict. The primary still shows whether this request is a repeated one. */
-    private boolean isOwned(Mutation mutation) {
-        for (int i = 0; i < request.getOwnedCount(); i++) {
-            if (mutation.getKey().startsWith(request.getOwned(i))) {
-                return request.getOnePhase()
-                        && mutation.getKind() == MutationKind.PUT
-                        && !mutation.getKey().equals(request.getPrimary());
-            }
-        }
-        return false;
     }
 
     /**
@@ -327,6 +353,9 @@ final class PrewriteCommand {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
+        for (Run run : store.failPoints().hit("run-not-latched") ? List.<Run>of() : runs) {
+            keys.add(LatchedKey.span(allKeys.get(run.from()), allKeys.get(run.to() - 1)));
+        }
         txn.latches.acquire(keys, hold);
         long commitTs = commitTs(txn.maxTs());
         ReadValidation.Verdict verdict = validation.validate(request, commitTs);
@@ -343,6 +372,14 @@ final class PrewriteCommand {
             if (write.newest == null && bringsRow(write.mutation)) {
                 writes.markFirstVersion(from);
             }
+        }
+        for (Run run : runs) {
+            writes.runs()
+                    .add(SortedRuns.encode(
+                            allKeys.subList(run.from(), run.to()),
+                            request.getMutationsList().subList(run.from(), run.to()),
+                            startTs,
+                            commitTs));
         }
         store.counters().count(StoreCounter.ONE_PHASE_COMMITS);
         propose(writes, keys, PrewriteResponse.newBuilder().setOnePhaseCommitTs(commitTs));

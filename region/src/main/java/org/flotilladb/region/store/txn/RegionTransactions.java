@@ -255,7 +255,13 @@ public final class RegionTransactions {
     }
 
     public void wake(List<LatchedKey> keys) {
-        keys.forEach(held -> waitQueue.wake(held.key()));
+        for (LatchedKey held : keys) {
+            if (held.last() == null) {
+                waitQueue.wake(held.key());
+            } else {
+                waitQueue.wakeWithin(held.key(), held.last());
+            }
+        }
     }
 
     /** Forgets the locks on keys that a split moved to another Region, and wakes the commands that wait for them. */

@@ -159,7 +159,7 @@ public final class ClusterInvariants {
             throw new SimulationFailure("entry " + entry.index() + " of group " + groupId + " is damaged", e);
         }
         Position position = new Position(groupId, entry.index(), entry.term());
-        for (KeyWrite write : command.getWritesList()) {
+        for (KeyWrite write : ReplicaModel.writesOf(command)) {
             if (write.getFamily() == Family.FAMILY_WRITE && !write.getDelete()) {
                 long startTs = WriteRecord.startTs(write.getValue().toByteArray());
                 durableCommits

@@ -10,11 +10,13 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.flotilladb.proto.Family;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
+import org.flotilladb.proto.SortedRun;
 import org.flotilladb.proto.SplitRequest;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.Entry;
@@ -24,6 +26,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.mvcc.SortedRuns;
 
 /**
  * The expected data of each Region after each of its entries. This is a second, simple implementation of apply. It
@@ -168,12 +171,26 @@ final class ReplicaModel {
         if (command.hasRemoveRange()) {
             remove(group, command.getRemoveRange());
         }
-        onWrites.accept(command.getWritesList());
-        for (KeyWrite write : command.getWritesList()) {
+        List<KeyWrite> writes = writesOf(command);
+        onWrites.accept(writes);
+        for (KeyWrite write : writes) {
             group.set(
                     row(MvccCommands.family(write.getFamily()), write.getKey().toByteArray()),
                     write.getDelete() ? null : write.getValue().toByteArray());
         }
+    }
+
+    /** Also those of the sorted runs. */
+    public static List<KeyWrite> writesOf(RegionEntry command) {
+        MvccCommands.Writes writes = new MvccCommands.Writes();
+        writes.list().addAll(command.getWritesList());
+        for (SortedRun run : command.getRunsList()) {
+            SortedRuns.decode(
+                    run,
+                    (family, key, value) -> writes.put(
+                            family == KvStore.Family.WRITE ? Family.FAMILY_WRITE : Family.FAMILY_DEFAULT, key, value));
+        }
+        return writes.list();
     }
 
     private static void remove(Group group, ReadRange range) {

@@ -47,7 +47,6 @@ public final class CopiedKeys implements DatabaseImage {
         PortableKeys portable = new PortableKeys(number);
         for (List<PortablePair> batch : batches) {
             transactions.run(transaction -> {
-                transaction.owns(CatalogKeys.all(number));
                 batch.forEach(pair -> transaction.put(portable.toStored(pair.key()), pair.value()));
                 return 0;
             });

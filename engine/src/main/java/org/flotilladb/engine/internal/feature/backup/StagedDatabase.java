@@ -70,7 +70,7 @@ public final class StagedDatabase {
             checkCurrent(transaction);
             // A restore that replaces this one drops its ranges, and no write may be committed in a dropped range.
             transaction.lockShared(record);
-            transaction.owns(CatalogKeys.all(number));
+
             entries.forEach(entry -> transaction.put(portable.toStored(entry.getKey()), entry.getValue()));
             return 0;
         });
