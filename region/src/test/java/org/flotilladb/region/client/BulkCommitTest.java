@@ -124,6 +124,11 @@ class BulkCommitTest {
 
     @Test
     void expiredLockPreventsTheLateCommit() {
+        // With a key that is in no run, the request has something to propose beside the runs.
+        Transaction earlier = client.begin(false);
+        earlier.delete(bytes("z99"));
+        cluster.done(earlier.commit());
+        cluster.requests.clear();
         CompletableFuture<Void> commit =
                 load(cluster.client(BulkCommitTest::isOnePhase)).commit();
         cluster.run(5000);
@@ -134,6 +139,13 @@ class BulkCommitTest {
                 .orElseThrow();
         assertEquals(1, cluster.send("z", late.toBuilder()).getPrewrite().getErrorsCount());
         assertEquals(NONE, read(client.begin(false)));
+    }
+
+    @Test
+    void primaryWithinARunIsDetected() {
+        cluster.storeBug = "run-has-primary";
+
+        assertThrows(AssertionError.class, this::expiredLockPreventsTheLateCommit);
     }
 
     @Test

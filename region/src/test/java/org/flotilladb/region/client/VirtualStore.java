@@ -56,6 +56,8 @@ final class VirtualStore {
     Predicate<RegionRequest> losesResponse = request -> false;
     /** The seeded bug of all clients, or an empty string. */
     String clientBug = "";
+    /** The same for the Store. */
+    String storeBug = "";
     /** All requests of clients to Regions, in the order of sending. */
     final List<RegionRequest> requests = new ArrayList<>();
 
@@ -69,6 +71,7 @@ final class VirtualStore {
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
                         .withHighestVersion(clusterVersion)
+                        .withFailPoints(FailPoints.of(name -> name.equals(storeBug)))
                         .withPlacement(PlacementSettings.newBuilder()
                                 .setRetentionMs(600_000)
                                 .build()),

@@ -85,7 +85,6 @@ class SeededBugsTest {
                 arguments("run-over-locks", DRAWN),
                 arguments("run-over-latches", DRAWN),
                 arguments("run-not-latched", DRAWN),
-                arguments("run-has-primary", DRAWN),
                 arguments("run-span-cached", DRAWN),
                 arguments("run-not-recent", DRAWN),
                 arguments("async-max-ts-unseen", DRAWN),
