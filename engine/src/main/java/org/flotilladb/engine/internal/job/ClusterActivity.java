@@ -7,7 +7,7 @@ import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 /**
  * How much the nodes of a cluster have served since they started.
  *
- * @param statements commits, and reads without a timestamp. A job adds at most one commit for each step
+ * @param statements commits, and reads without a timestamp. They include the commits of jobs
  * @param otherReads reads at a timestamp, which include those of jobs
  */
 record ClusterActivity(long statements, long otherReads) {

@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 
 /**
  * Alternates the work of a job with pauses. It compares the throughput of other clients during the work with that during
- * the pauses, and chooses the share of the work so that they lose about {@link #ALLOWED_LOSS} in total. Without other
- * clients, the pauses only serve to notice them. Used by one thread at a time.
+ * the pauses, and chooses the share of the work so that they lose about {@link #ALLOWED_LOSS} in total. It does not pause while
+ * the job explains the activity of the cluster. Used by one thread at a time.
  */
 final class JobThrottle {
 
@@ -22,7 +22,16 @@ final class JobThrottle {
     private static final long MAX_PAUSE_NS = 5_000_000_000L;
 
     /** Below this rate, the activity may be leases and statistics. */
-    private static final double MIN_LOAD_PER_SECOND = 100;
+    private static final double MIN_LOAD_PER_SECOND = 50;
+
+    /** A load that the job slows down may show only this rate, so it is worth a pause that measures it. */
+    private static final double MIN_SLOWED_LOAD_PER_SECOND = 20;
+
+    /** The renewal of a lease and a page that was requested ahead also occur in a pause. */
+    private static final int STRAY_EVENTS = 4;
+
+    /** Most steps need fewer: some pages, and the record of the job. */
+    private static final int USUAL_READS_PER_STEP = 8;
 
     /** A load may miss one short pause, for example during a garbage collection. */
     private static final int QUIET_PAUSES = 2;
@@ -30,7 +39,7 @@ final class JobThrottle {
     /** With each slice, earlier measurements keep this share of their weight. */
     private static final double DECAY = 0.9;
 
-    /** A load with more reads at timestamps for each statement cannot be measured, because the job reads, too. */
+    /** A load with more reads at timestamps for each statement is measured by these reads. */
     private static final int MAX_READS_PER_STATEMENT = 10;
 
     /** Events per second. A single slice is too short for that. */
@@ -60,10 +69,14 @@ final class JobThrottle {
 
     private final SmoothedRate statementsInWork = new SmoothedRate();
     private final SmoothedRate statementsInPauses = new SmoothedRate();
+    private final SmoothedRate readsInWork = new SmoothedRate();
     private final SmoothedRate readsInPauses = new SmoothedRate();
 
     /** The number of further pauses without activity after which the load has ended. */
     private int loadCredit;
+
+    /** So many reads at timestamps count as those of the job. */
+    private long readsPerStep = USUAL_READS_PER_STEP;
 
     JobThrottle(LongSupplier nanoTime, LongConsumer sleepNs, Supplier<ClusterActivity> activity) {
         this.nanoTime = nanoTime;
@@ -77,35 +90,59 @@ final class JobThrottle {
         return nanoTime.getAsLong() - sliceStartNs >= sliceNs;
     }
 
-    /** @param steps the number of steps since the last pause; none is running */
-    void pause(long steps) {
+    /** Ends a slice, in which the job has had so many steps and commits. No step is running. */
+    void pause(long steps, long commits) {
         ClusterActivity before = activity.get();
-        long pauseStartNs = nanoTime.getAsLong();
-        long workNs = pauseStartNs - sliceStartNs;
-        long wantedNs = loadCredit > 0 ? (long) (workNs * (loss() / ALLOWED_LOSS - 1)) : 0;
+        long workNs = nanoTime.getAsLong() - sliceStartNs;
+        if (atSliceStart == null) {
+            beginSlice(before, BUSY_SLICE_NS);
+            return;
+        }
+        ClusterActivity inWork = before.since(atSliceStart);
+        ClusterActivity ofOthers = inWork.since(new ClusterActivity(commits, steps * readsPerStep));
+        long ampleReadsPerStep = Math.max(USUAL_READS_PER_STEP, 2 * inWork.otherReads() / Math.max(1, steps));
+        if (loadCredit == 0 && !reaches(ofOthers, MIN_SLOWED_LOAD_PER_SECOND, workNs)) {
+            readsPerStep = Math.min(readsPerStep, ampleReadsPerStep);
+            beginSlice(before, IDLE_SLICE_NS);
+            return;
+        }
+        long wantedNs = loadCredit > 0 ? (long) (workNs * pausePerWork()) : 0;
         sleepNs.accept(Math.max(MIN_PAUSE_NS, Math.min(MAX_PAUSE_NS, wantedNs)));
         ClusterActivity after = activity.get();
-        long endNs = nanoTime.getAsLong();
+        long pauseNs = nanoTime.getAsLong() - sliceStartNs - workNs;
 
         ClusterActivity inPause = after.since(before);
-        long pauseNs = endNs - pauseStartNs;
-        boolean isActive = (inPause.statements() + inPause.otherReads()) * 1e9 / pauseNs >= MIN_LOAD_PER_SECOND;
-        if (loadCredit > 0) {
-            statementsInWork.add(Math.max(0, before.since(atSliceStart).statements() - steps), workNs);
-            statementsInPauses.add(inPause.statements(), pauseNs);
-            readsInPauses.add(inPause.otherReads(), pauseNs);
+        loadCredit = reaches(inPause, MIN_LOAD_PER_SECOND, pauseNs) ? QUIET_PAUSES : Math.max(0, loadCredit - 1);
+        if (loadCredit == 0) {
+            readsPerStep = ampleReadsPerStep;
+            beginSlice(after, IDLE_SLICE_NS);
+            return;
         }
-        loadCredit = isActive ? QUIET_PAUSES : Math.max(0, loadCredit - 1);
-        atSliceStart = after;
-        sliceNs = loadCredit > 0 ? BUSY_SLICE_NS : IDLE_SLICE_NS;
-        sliceStartNs = endNs;
+        statementsInWork.add(ofOthers.statements(), workNs);
+        readsInWork.add(ofOthers.otherReads(), workNs);
+        statementsInPauses.add(inPause.statements(), pauseNs);
+        readsInPauses.add(inPause.otherReads(), pauseNs);
+        // The slices grow until the shortest pause is no longer than the load needs.
+        double fittingNs = pausePerWork() > 0 ? MIN_PAUSE_NS / pausePerWork() : IDLE_SLICE_NS;
+        beginSlice(after, (long) Math.max(BUSY_SLICE_NS, Math.min(fittingNs, Math.min(2 * sliceNs, IDLE_SLICE_NS))));
     }
 
-    /** Returns the share of their throughput that other clients lose while the job works. */
-    private double loss() {
-        double undisturbed = statementsInPauses.perSecond();
-        return undisturbed * MAX_READS_PER_STATEMENT <= readsInPauses.perSecond()
-                ? 1
-                : 1 - statementsInWork.perSecond() / undisturbed;
+    private static boolean reaches(ClusterActivity events, double perSecond, long durationNs) {
+        long count = events.statements() + events.otherReads();
+        return (count - STRAY_EVENTS) * 1e9 / durationNs >= perSecond;
+    }
+
+    private void beginSlice(ClusterActivity now, long durationNs) {
+        atSliceStart = now;
+        sliceNs = durationNs;
+        sliceStartNs = nanoTime.getAsLong();
+    }
+
+    /** Not positive if other clients lose no more than they may, also without pauses. */
+    private double pausePerWork() {
+        double kept = statementsInPauses.perSecond() * MAX_READS_PER_STATEMENT < readsInPauses.perSecond()
+                ? readsInWork.perSecond() / readsInPauses.perSecond()
+                : statementsInWork.perSecond() / statementsInPauses.perSecond();
+        return (1 - kept) / ALLOWED_LOSS - 1;
     }
 }

@@ -29,6 +29,10 @@ public final class LeasedJob implements OwnedJob {
     private final ReadWriteLock turns = new ReentrantReadWriteLock();
 
     private final AtomicLong steps = new AtomicLong();
+
+    /** Each transaction of the job that writes also saves a checkpoint. */
+    private final AtomicLong commits = new AtomicLong();
+
     private volatile Future<?> renewals;
 
     /** Why the job must not continue, or null. */
@@ -99,7 +103,7 @@ public final class LeasedJob implements OwnedJob {
             turns.writeLock().lock();
             try {
                 if (throttle.isPauseDue()) {
-                    throttle.pause(steps.getAndSet(0));
+                    throttle.pause(steps.getAndSet(0), commits.getAndSet(0));
                 }
             } finally {
                 turns.writeLock().unlock();
@@ -138,6 +142,7 @@ public final class LeasedJob implements OwnedJob {
     @Override
     public void save(KeyTransaction transaction, byte[] checkpoint) {
         store.put(transaction, running(transaction).withCheckpoint(checkpoint));
+        commits.incrementAndGet();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The throttle with a simulated clock and a simulated load. */
@@ -16,6 +17,8 @@ class JobThrottleTest {
     private long workedNs;
     private double statements;
     private double otherReads;
+    private int commitsPerStep = 1;
+    private int readsPerStep = 3;
 
     /**
      * Runs a job for a minute.
@@ -29,11 +32,12 @@ class JobThrottleTest {
                 () -> new ClusterActivity((long) statements, (long) otherReads));
         for (int steps = 0; nowNs < 60_000_000_000L; steps++) {
             if (throttle.isPauseDue()) {
-                throttle.pause(steps);
+                throttle.pause(steps, (long) steps * commitsPerStep);
                 steps = 0;
             }
             pass(STEP_NS, statementsPerSecond * (1 - loss), readsPerSecond * (1 - loss));
-            statements++;
+            statements += commitsPerStep;
+            otherReads += readsPerStep;
             workedNs += STEP_NS;
         }
     }
@@ -45,7 +49,7 @@ class JobThrottleTest {
     }
 
     @ParameterizedTest
-    @ValueSource(doubles = {0.3, 0.6, 1})
+    @ValueSource(doubles = {0.3, 0.6, 0.95})
     void loadKeepsMostOfItsThroughputAndTheJobUsesTheRest(double loss) {
         runBeside(2000, 0, loss);
         assertEquals(JobThrottle.ALLOWED_LOSS, loss * workedNs / nowNs, 0.02);
@@ -53,19 +57,28 @@ class JobThrottleTest {
 
     @Test
     void loadOfReadsAtTimestampsIsProtectedToo() {
-        runBeside(0, 2000, 1);
-        assertEquals(JobThrottle.ALLOWED_LOSS, (double) workedNs / nowNs, 0.02);
+        runBeside(0, 5000, 0.6);
+        assertEquals(JobThrottle.ALLOWED_LOSS, 0.6 * workedNs / nowNs, 0.02);
     }
 
     @Test
-    void jobHardlyPausesWithoutALoad() {
-        runBeside(0, 0, 0);
+    void jobNeverPausesWithoutALoad() {
+        runBeside(2, 3, 0);
+        assertEquals(nowNs, workedNs);
+    }
+
+    @Test
+    void jobWithManyReadsPausesOnceToLearnThatTheyAreItsOwn() {
+        readsPerStep = 2000;
+        runBeside(2, 3, 0);
+        assertEquals(50_000_000L, nowNs - workedNs);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2000, 0, 1", "200, 0, 0", "0, 5000, 1"})
+    void jobHardlyPausesBesideALoadThatLosesNothing(int statementsPerSecond, int readsPerSecond, int commits) {
+        commitsPerStep = commits;
+        runBeside(statementsPerSecond, readsPerSecond, 0);
         assertTrue(workedNs > 0.95 * nowNs, workedNs + " of " + nowNs);
-    }
-
-    @Test
-    void jobMostlyWorksBesideALoadThatLosesNothing() {
-        runBeside(2000, 0, 0);
-        assertTrue(workedNs > 0.5 * nowNs, workedNs + " of " + nowNs);
     }
 }

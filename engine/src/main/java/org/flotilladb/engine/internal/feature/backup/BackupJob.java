@@ -31,7 +31,11 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
  */
 final class BackupJob {
     private static final String PHASE = "Backing up";
-    private static final int STEP_KEYS = 2048;
+    private static final int FIRST_STEP_KEYS = 2048;
+
+    /** The throttle overlooks some reads of other clients in each step, so steps should be few. */
+    private static final int MAX_STEP_KEYS = 16_384;
+
     private static final long STEP_BYTES = 1 << 20;
 
     private final BackupSource database;
@@ -171,7 +175,7 @@ final class BackupJob {
             }
             listener.progress(PHASE, writer.keys(), estimatedKeys, writer.sizeBytes());
             try (OwnedJob.Step step = job == null ? null : job.step()) {
-                long endKeys = writer.keys() + STEP_KEYS;
+                long endKeys = writer.keys() + Math.min(MAX_STEP_KEYS, FIRST_STEP_KEYS + writer.keys() / 8);
                 long endBytes = writer.sizeBytes() + STEP_BYTES;
                 while (hasKey
                         && writer.keys() < endKeys
