@@ -1,9 +1,11 @@
 package org.flotilladb.driver.keyspace;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.engine.keyspace.ResultCursor;
@@ -12,24 +14,27 @@ import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.runtime.KvReader.Pair;
 
 /**
- * Scans a range with a program, in several Regions at the same time, and returns the results in key order. Only {@link #next} sends
+ * Scans a range with a program, in several parts at the same time, and returns the results in key order. Only {@link #next} sends
  * requests, so a cursor that is abandoned causes no further work. Used by one thread.
  */
 final class ProgramCursor implements ResultCursor {
     private static final int FIRST_REQUEST_ROWS = 128;
     private static final int MAX_REQUEST_ROWS = 16_384;
     private static final int MAX_PAGE_BYTES = 1 << 20;
-    private static final int MAX_PARALLEL_REGIONS = 32;
-    /** A Region receives no request while its unused responses have this size. */
+    private static final int MAX_PARTS = 32;
+    /** A scan in fewer Regions cuts them into so many parts. */
+    private static final int MAX_CUT_PARTS = 8;
+
+    /** A part receives no request while its unused responses have this size. */
     private static final int MAX_UNUSED_BYTES = 256 << 10;
 
     private static final int RESPONSE_OVERHEAD_BYTES = 256;
 
     private record Response(byte[] start, byte[] end, PushdownPage content, long sizeBytes) {}
 
-    /** The part of the range that was in one Region when its scan began. */
+    /** A part of the range that was in one Region when its scan began. */
     private static final class Part {
-        private final byte[] end;
+        private byte[] end;
         private final ArrayDeque<Response> unused = new ArrayDeque<>();
         /** The first key that no response covers; null at the end. */
         private byte[] from;
@@ -47,11 +52,15 @@ final class ProgramCursor implements ResultCursor {
     private final PushdownReads reads;
     private final byte[] program;
     private final byte[] end;
-    private final ArrayDeque<Part> parts = new ArrayDeque<>();
+    private final List<Part> parts = new ArrayList<>();
     /** The first key that belongs to no part yet. */
     private byte[] unassigned;
 
     private int requestRows;
+
+    /** Grows with the scan, so that a short one sends no requests beyond its last row. */
+    private int wantedParts;
+
     private Iterator<Pair> rows = Collections.emptyIterator();
     private Pair row;
     private byte[] result;
@@ -90,14 +99,16 @@ final class ProgramCursor implements ResultCursor {
     private Response nextResponse() {
         while (true) {
             addParts();
-            Part first = parts.peek();
-            if (first == null) {
+            if (parts.isEmpty()) {
                 return null;
             }
-            parts.forEach(this::receive);
+            for (int i = 0; i < parts.size(); i++) {
+                receive(i);
+            }
+            Part first = parts.get(0);
             Response response = first.unused.poll();
             if (response == null && first.from == null) {
-                parts.remove();
+                parts.remove(0);
                 continue;
             }
             first.unusedBytes -= response == null ? 0 : response.sizeBytes();
@@ -120,8 +131,7 @@ final class ProgramCursor implements ResultCursor {
     }
 
     private void addParts() {
-        while (parts.size() < (readsAhead() ? MAX_PARALLEL_REGIONS : 1)
-                && Arrays.compareUnsigned(unassigned, end) < 0) {
+        while (parts.size() < (readsAhead() ? MAX_PARTS : 1) && Arrays.compareUnsigned(unassigned, end) < 0) {
             byte[] partEnd = calls.await(reads.endInRegion(unassigned, end));
             parts.add(new Part(unassigned, partEnd));
             unassigned = partEnd;
@@ -134,7 +144,8 @@ final class ProgramCursor implements ResultCursor {
         }
     }
 
-    private void receive(Part part) {
+    private void receive(int index) {
+        Part part = parts.get(index);
         if (part.request == null || !part.request.isDone()) {
             return;
         }
@@ -147,7 +158,27 @@ final class ProgramCursor implements ResultCursor {
         byte[] resumeKey = content.page().resumeKey();
         part.unused.add(new Response(part.from, resumeKey == null ? part.end : resumeKey, content, sizeBytes));
         part.unusedBytes += sizeBytes;
+        byte[] answeredFrom = part.from;
         part.from = resumeKey;
+        // Large results keep the client busy, and rows without a result have met a lock.
+        if (resumeKey != null && readsAhead() && content.result() != null && sizeBytes < MAX_UNUSED_BYTES) {
+            cut(index, answeredFrom);
+        }
+    }
+
+    /**
+     * Cuts parts from the rest of a part, each as wide as its last response, so that one Store uses several processors. Unevenly
+     * spread keys only cost empty requests, because the parts always cover the range.
+     */
+    private void cut(int index, byte[] answeredFrom) {
+        Part part = parts.get(index);
+        byte[] partEnd = part.end;
+        int last = index;
+        wantedParts = Math.min(MAX_CUT_PARTS, wantedParts + 1);
+        for (byte[] key : KeySteps.after(answeredFrom, part.from, partEnd, wantedParts - parts.size())) {
+            parts.get(last).end = key;
+            parts.add(++last, new Part(key, partEnd));
+        }
     }
 
     @Override

@@ -134,6 +134,17 @@ class PushdownTest {
     }
 
     @Test
+    void partsOfOneRegionCoverUnevenlySpreadRows() throws SQLException {
+        database.assertSame(
+                "CREATE TABLE uneven (id BIGINT PRIMARY KEY)",
+                "INSERT INTO uneven SELECT CASE WHEN x < 36000 THEN 9 * x WHEN x < 75000 THEN 300000 + x ELSE x * x END"
+                        + " FROM SYSTEM_RANGE(1, 80000)");
+        String query = "SELECT COUNT(*), SUM(id), MAX(id) FROM uneven";
+        assertPlanHas(database.flotilla, query, "(aggregated at the Stores)");
+        database.assertSame(query, "SELECT id FROM uneven WHERE id / 1000 * 1000 = id");
+    }
+
+    @Test
     void fullResultsContinueAtTheNextRow() throws SQLException {
         database.assertSame(
                 "SELECT n, COUNT(*), MIN(s), MAX(s), SUM(g) FROM big GROUP BY n", "SELECT id, s FROM big WHERE g < 6");
