@@ -76,6 +76,9 @@ public final class ClusterVersion {
     /** Async commits with keys that are only locked, and with one request for all Regions of a Store. */
     public static final int ASYNC_LOCKS = 8;
 
+    /** Scans whose rows arrive in one array. */
+    public static final int PACKED_ROWS = 8;
+
     /** Sizes of Regions that the Placement Driver chooses, and merges of Regions with learners. */
     public static final int REGION_SIZES = 8;
 

@@ -4,10 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.buffer.BufferCursor;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 
@@ -21,6 +23,7 @@ final class MergedCursor implements KeyCursor {
     private static final int FIRST_REMOTE_PAGE_ROWS = 128;
 
     private static final int MAX_PAGE_ROWS = 2048;
+    private static final int BULK_PAGE_ROWS = 4096;
     private static final int MAX_PAGE_BYTES = 1 << 20;
 
     private final MeasuredCalls calls;
@@ -28,6 +31,7 @@ final class MergedCursor implements KeyCursor {
     private final long readTs;
     private final boolean reverse;
     private final int firstRows;
+    private final boolean isBulk;
     /** The position at the next row that the transaction has written; null if there is none. */
     private BufferCursor own;
 
@@ -39,6 +43,9 @@ final class MergedCursor implements KeyCursor {
     private boolean ended;
     /** The next page, if it was requested ahead. */
     private CompletableFuture<Page> ahead;
+
+    /** The caller has said that the next page is all that it needs. */
+    private boolean needsOnePage;
 
     private byte[] key;
     private byte[] value;
@@ -59,7 +66,9 @@ final class MergedCursor implements KeyCursor {
         this.end = end;
         this.reverse = reverse;
         this.firstRows = transaction.client().hasLocalNode() ? FIRST_PAGE_ROWS : FIRST_REMOTE_PAGE_ROWS;
-        this.pageRows = limitHint > 0 ? Math.min(limitHint, MAX_PAGE_ROWS) : firstRows;
+        this.isBulk = limitHint == KeyTransaction.BULK;
+        this.needsOnePage = limitHint > 0 && limitHint <= MAX_PAGE_ROWS;
+        this.pageRows = isBulk ? BULK_PAGE_ROWS : limitHint > 0 ? Math.min(limitHint, MAX_PAGE_ROWS) : firstRows;
         this.own = own(transaction.buffer(), start, end, reverse, savepoint);
     }
 
@@ -146,7 +155,11 @@ final class MergedCursor implements KeyCursor {
     }
 
     private Pair committed() {
-        return hasCommitted(MAX_PAGE_BYTES) ? page.get(pageAt) : null;
+        return hasCommitted(pageBytes()) ? page.get(pageAt) : null;
+    }
+
+    private int pageBytes() {
+        return isBulk ? LocalReads.BULK_BYTES : MAX_PAGE_BYTES;
     }
 
     /** @param localBytes the size of a page from the Store of this process */
@@ -156,15 +169,15 @@ final class MergedCursor implements KeyCursor {
                 return false;
             }
             Page next = ahead != null
-                    ? Page.NOT_SERVED
+                    ? calls.await(ahead)
                     : transaction.tryScan(start, end, reverse, pageRows, localBytes, readTs);
-            boolean isRemote = next == Page.NOT_SERVED;
-            if (isRemote) {
-                next = ahead != null ? calls.await(ahead) : calls.read(transaction, this::requestPage);
+            boolean isLocal = ahead == null && next != Page.NOT_SERVED;
+            if (next == Page.NOT_SERVED) {
+                next = calls.read(transaction, this::requestPage);
             }
             page = next.rows();
             pageAt = 0;
-            pageRows = Math.min(MAX_PAGE_ROWS, Math.max(firstRows, pageRows * 4));
+            pageRows = isBulk ? pageRows : Math.min(MAX_PAGE_ROWS, Math.max(firstRows, pageRows * 4));
             if (next.resumeKey() == null) {
                 ended = true;
             } else if (reverse) {
@@ -175,16 +188,33 @@ final class MergedCursor implements KeyCursor {
             if (page.isEmpty() && !ended) {
                 calls.checkCanceled();
             }
-            // A scan that has come so far will probably continue.
-            ahead = isRemote && !ended && pageRows == MAX_PAGE_ROWS && transaction.mayScanAhead()
-                    ? requestPage()
-                    : null;
+            ahead = ended || needsOnePage || !transaction.mayScanAhead() ? null : readAhead(isLocal);
+            needsOnePage = false;
         }
         return true;
     }
 
+    /** Returns null if the next page is not worth it. */
+    private CompletableFuture<Page> readAhead(boolean wasLocal) {
+        boolean hasTimestamp = readTs != Transaction.NEWEST && readTs != LateTimestamps.PENDING;
+        if (isBulk && hasTimestamp && transaction.client().hasLocalNode()) {
+            // A page takes much longer than the start of a thread, and so no pool outlives the database.
+            // The position does not change before the page has arrived, unless nextFrom drops that page.
+            return CompletableFuture.supplyAsync(this::requestPage, MergedCursor::startThread)
+                    .thenCompose(read -> read);
+        }
+        // A scan that has come so far will probably continue.
+        return !wasLocal && pageRows >= MAX_PAGE_ROWS ? requestPage() : null;
+    }
+
+    private static void startThread(Runnable read) {
+        Thread thread = new Thread(read, "flotilla-read-ahead");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
     private CompletableFuture<Page> requestPage() {
-        return transaction.scan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
+        return transaction.scan(start, end, reverse, pageRows, pageBytes(), readTs);
     }
 
     @Override

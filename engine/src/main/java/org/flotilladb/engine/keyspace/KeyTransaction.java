@@ -9,6 +9,11 @@ import java.util.List;
  * <p>Not thread-safe. Neither the caller nor the implementation may change a byte array after it was passed or returned.
  */
 public interface KeyTransaction {
+    /**
+     * In place of the expected rows of a scan whose caller reads all of them, and only once. Its pages are large, are read ahead, and
+     * are not added to the row cache.
+     */
+    int BULK = -1;
 
     /** Begins a statement. Under READ_COMMITTED its reads see everything that was committed before this call. */
     void beginStatement();

@@ -67,6 +67,25 @@ public abstract class KeySpaceContract {
     }
 
     @Test
+    public void bulkScanReturnsItsSnapshotAndItsOwnWritesInOrder() {
+        StatementTransaction writer = begin(READ_COMMITTED);
+        for (int number = 10_000; number < 19_000; number++) {
+            writer.put(bytes("u" + number), bytes("old"));
+        }
+        writer.commit();
+        StatementTransaction reader = begin(SNAPSHOT);
+        reader.put(bytes("u15000"), bytes("own"));
+        KeyCursor rows = reader.scan(bytes("u"), bytes("v"), false, KeyTransaction.BULK);
+        write(bytes("u18000"), "later");
+        for (int number = 10_000; number < 19_000; number++) {
+            assertTrue(rows.next());
+            assertEquals("u" + number, text(rows.key()));
+            assertEquals(number == 15_000 ? "own" : "old", text(rows.value()));
+        }
+        assertFalse(rows.next());
+    }
+
+    @Test
     public void rollbackLeavesNothing() {
         StatementTransaction writer = begin(READ_COMMITTED);
         writer.put(A, bytes("9"));

@@ -365,7 +365,10 @@ public final class Transaction {
                 : statement.scan(start, end, limit, references);
     }
 
-    /** Whether a scan may be in progress during other calls. It then changes no state of the transaction. */
+    /**
+     * Whether a scan may be in progress during other calls. It then changes no state of the transaction, and with a known timestamp
+     * another thread may also start it.
+     */
     public boolean mayScanAhead() {
         return readSet == null && view() == atTimestamp;
     }

@@ -15,6 +15,9 @@ public interface LocalReads {
      */
     int ONLY_COUNT = -1;
 
+    /** The size of the pages of a scan that reads its rows only once, so that they are not added to the row cache. */
+    int BULK_BYTES = (1 << 20) + 1;
+
     /** The value at {@code readTs}, or {@link Read#NOT_SERVED} if the caller must send a request. */
     Read get(byte[] key, long readTs);
 

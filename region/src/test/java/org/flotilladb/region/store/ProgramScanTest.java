@@ -19,6 +19,7 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.read.PushdownPage;
+import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -92,6 +93,22 @@ class ProgramScanTest {
             PushdownPage page = evaluate(db, 0, number(0));
             assertArrayEquals(number(3), page.result());
             assertNull(page.page().resumeKey());
+        }
+    }
+
+    @Test
+    void largePagesOfARemoteClientHaveAllRows() throws Exception {
+        try (EmbeddedStore db = open(SETTINGS, 1000)) {
+            // After this, the loop no longer answers.
+            evaluate(db, 0, number(1));
+            Page page = clientWithoutNode(db)
+                    .begin(false)
+                    .scan(number(0), END, false, 600, MAX_BYTES)
+                    .join();
+            assertEquals(600, page.rows().size());
+            assertArrayEquals(number(599), page.rows().get(599).key());
+            assertArrayEquals("row".getBytes(UTF_8), page.rows().get(599).value());
+            assertArrayEquals(number(600), page.resumeKey());
         }
     }
 

@@ -30,6 +30,7 @@ import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.runtime.PackedRows;
 
 /**
  * Reads committed versions at timestamps for one transaction. A read uses the first of these that is possible:
@@ -44,6 +45,7 @@ import org.flotilladb.region.runtime.LocalReads.Read;
  */
 public final class TimestampReader {
     private static final int MAX_OTHER_KEYS = 1024;
+    private static final int MIN_PACKED_ROWS = 512;
 
     private final RegionClient client;
     private final LockResolver resolver;
@@ -259,13 +261,14 @@ public final class TimestampReader {
         return scan(request.build(), start, end, begin(ts));
     }
 
-    private static ScanRequest scanRequest(
-            byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
+    private ScanRequest scanRequest(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         ScanRequest.Builder scan = ScanRequest.newBuilder()
                 .setStart(ProtoBytes.wrap(start))
                 .setReverse(reverse)
                 .setLimit(limit)
                 .setMaxBytes(maxBytes)
+                .setPacksRows(
+                        limit >= MIN_PACKED_ROWS && client.placement().clusterVersion() >= ClusterVersion.PACKED_ROWS)
                 .setReadTs(ts);
         if (end != null) {
             scan.setEnd(ProtoBytes.wrap(end));
@@ -286,7 +289,9 @@ public final class TimestampReader {
                 }
                 noteClosed(request, result.response(), attempt.ts);
                 ScanResponse response = result.response().getScan();
-                if (response.hasLocked() && response.getRowsCount() == 0) {
+                if (response.hasLocked()
+                        && response.getRowsCount() == 0
+                        && response.getPackedRows().isEmpty()) {
                     return awaitLock(response.getLocked(), attempt).thenCompose(next -> scan(scan, start, end, next));
                 }
                 byte[] programResult = result.response().hasProgramResult()
@@ -329,7 +334,9 @@ public final class TimestampReader {
     }
 
     static Page page(ScanResponse response, Route route, byte[] start, byte[] end, boolean reverse) {
-        List<Pair> rows = pairs(response.getRowsList());
+        List<Pair> rows = response.getPackedRows().isEmpty()
+                ? pairs(response.getRowsList())
+                : PackedRows.unpack(response.getPackedRows());
         if (response.getMore()) {
             return new Page(rows, response.getResumeKey().toByteArray(), null);
         }

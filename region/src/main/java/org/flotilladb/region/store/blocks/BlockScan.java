@@ -44,6 +44,7 @@ final class BlockScan {
     private final int limit;
     private final int maxBytes;
     private final boolean onlyCounts;
+    private final boolean isBulk;
     private final long readTs;
     private final long[] bypass;
 
@@ -79,13 +80,14 @@ final class BlockScan {
         this.limit = limit;
         this.onlyCounts = maxBytes == LocalReads.ONLY_COUNT;
         this.maxBytes = onlyCounts ? COUNT_PAGE_BYTES : maxBytes;
+        this.isBulk = maxBytes == LocalReads.BULK_BYTES;
         this.readTs = readTs;
         this.bypass = bypass;
     }
 
     /** @param region the keys that may be loaded */
     Page run(KeySpan region) {
-        boolean mayWiden = !reverse && !snapshot.store.isInMemory();
+        boolean mayWiden = !reverse && !isBulk && !snapshot.store.isInMemory();
         while (rest != null) {
             if (onlyCounts && countBlocks(rest)) {
                 continue;
@@ -172,7 +174,7 @@ final class BlockScan {
 
     /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */
     private boolean loads(KeySpan gap) {
-        return hasMetDeleted || (!snapshot.store.isInMemory() && (reverse || keeps(gap, limit)));
+        return hasMetDeleted || (!snapshot.store.isInMemory() && (reverse || (!isBulk && keeps(gap, limit))));
     }
 
     private boolean keeps(KeySpan gap, int loadedKeys) {

@@ -144,7 +144,7 @@ public final class TimestampRequests {
         }
         // The rows may be in any Region that this Store leads. Each is checked like a read of its own.
         return RegionResponse.newBuilder()
-                .setScan(ScanPages.response(page))
+                .setScan(request.getPacksRows() ? ScanPages.packedResponse(page) : ScanPages.response(page))
                 .addAllReferencedRows(ScanPages.referenced(
                         page,
                         read.getReferences(),

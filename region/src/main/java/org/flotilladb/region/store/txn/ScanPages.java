@@ -13,6 +13,7 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads.Page;
+import org.flotilladb.region.runtime.PackedRows;
 
 /** Limits the size of scan results, and converts them to responses. */
 public final class ScanPages {
@@ -56,6 +57,13 @@ public final class ScanPages {
                 .map(row -> new Pair(row.key(), new byte[0]))
                 .toList();
         return new Page(keys, page.resumeKey(), page.locked());
+    }
+
+    /** Like {@link #response}, for a request with {@code packs_rows}. */
+    public static ScanResponse packedResponse(Page page) {
+        return response(new Page(List.of(), page.resumeKey(), page.locked())).toBuilder()
+                .setPackedRows(PackedRows.pack(page.rows()))
+                .build();
     }
 
     public static ScanResponse response(Page page) {

@@ -485,6 +485,21 @@ class BlockStoreTest {
     }
 
     @Test
+    void bulkScanLoadsNoBlocksAndUsesThoseThatExist() {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 1000, WriteRecord.put(1, VALUE));
+        scan(200, 400, false, 128);
+        long before = store.blockBytes();
+        accesses = 0;
+        try (RowSnapshot rows = store.rows()) {
+            Page page = rows.scan(KeySpan.ALL, false, 4096, LocalReads.BULK_BYTES, lastTs, MvccReader.NO_BYPASS);
+            assertEquals(1000, page.rows().size());
+        }
+        assertEquals(before, store.blockBytes());
+        assertTrue(accesses < 900, accesses + " accesses");
+    }
+
+    @Test
     void keyThatIsReadOftenIsLoadedWithoutRoom() {
         open(false, new BlockMemory(50 << 10));
         write(0, 2000, WriteRecord.put(1, VALUE));

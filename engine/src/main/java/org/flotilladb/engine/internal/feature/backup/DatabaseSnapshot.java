@@ -12,7 +12,6 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * form. It omits dropped ranges, and keys that describe running processes. Used by one thread.
  */
 final class DatabaseSnapshot implements KeyCursor {
-    private static final int PAGE_KEYS = 2048;
 
     private final KeyTransaction reader;
     private final BackupKeys keys;
@@ -38,11 +37,13 @@ final class DatabaseSnapshot implements KeyCursor {
                 }
                 byte[] prefix = prefixes.next();
                 end = KeyBytes.after(prefix);
-                cursor = reader.scan(prefix, end, false, PAGE_KEYS);
+                cursor = reader.scan(prefix, end, false, KeyTransaction.BULK);
             } else if (keys.marksDroppedRange(cursor.key(), cursor.value())) {
                 // Garbage collection removes the marker last, so the scan never finds the keys of a range without it.
                 byte[] after = cursor.value();
-                cursor = Arrays.compareUnsigned(after, end) < 0 ? reader.scan(after, end, false, 0) : null;
+                cursor = Arrays.compareUnsigned(after, end) < 0
+                        ? reader.scan(after, end, false, KeyTransaction.BULK)
+                        : null;
             } else if (!keys.describesProcess(cursor.key()) && !keys.isUnrestorableJob(cursor.key(), cursor.value())) {
                 key = keys.portable(cursor.key());
                 return true;

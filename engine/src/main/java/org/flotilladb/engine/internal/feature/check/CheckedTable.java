@@ -43,7 +43,7 @@ final class CheckedTable {
 
     /** Scans all keys with a prefix. */
     KeyCursor scan(byte[] prefix) {
-        return reader.scan(prefix, KeyBytes.after(prefix), false, 0);
+        return reader.scan(prefix, KeyBytes.after(prefix), false, KeyTransaction.BULK);
     }
 
     /** Decodes all values of a row. Returns null if the bytes are no row of this table. */
