@@ -26,6 +26,9 @@ import org.h2.value.ValueNull;
 final class TableCheck {
     private static final int STEP = 1024;
 
+    /** So many indexes are read beside the rows. Each scan reads its next page ahead, so they use several processors. */
+    private static final int INDEXES_BESIDE_ROWS = 3;
+
     private final CheckedTable checked;
     private final CheckReport report;
     private final List<ParentCheck> parents = new ArrayList<>();
@@ -53,10 +56,14 @@ final class TableCheck {
     List<EntryIndex> differing(List<EntryIndex> indexes) {
         List<EntrySum> expected = new ArrayList<>();
         indexes.forEach(index -> expected.add(new EntrySum()));
+        List<StoredEntries> stored = indexes.stream().map(StoredEntries::new).toList();
         KeyCursor rows = checked.scan(checked.table().rowsPrefix());
         while (rows.next()) {
             report.row();
             step();
+            for (int i = 0; i < Math.min(stored.size(), INDEXES_BESIDE_ROWS); i++) {
+                stored.get(i).addNext();
+            }
             Row row = readable(rows);
             if (row != null) {
                 for (int i = 0; i < indexes.size(); i++) {
@@ -67,7 +74,7 @@ final class TableCheck {
         }
         parents.forEach(ParentCheck::checkPending);
         return IntStream.range(0, indexes.size())
-                .filter(i -> !sum(indexes.get(i)).isSameAs(expected.get(i)))
+                .filter(i -> !stored.get(i).sumOfAll().isSameAs(expected.get(i)))
                 .mapToObj(indexes::get)
                 .toList();
     }
@@ -143,14 +150,32 @@ final class TableCheck {
         }
     }
 
-    private EntrySum sum(EntryIndex index) {
-        EntrySum sum = new EntrySum();
-        KeyCursor entries = checked.scan(index.prefix());
-        while (entries.next()) {
-            report.entry();
-            step();
-            sum.add(entries.key(), entries.value());
+    /** Sums the entries of an index. */
+    private final class StoredEntries {
+        private final EntrySum sum = new EntrySum();
+
+        /** Null at the end, which frees its page. */
+        private KeyCursor entries;
+
+        StoredEntries(EntryIndex index) {
+            entries = checked.scan(index.prefix());
         }
-        return sum;
+
+        void addNext() {
+            if (entries != null && entries.next()) {
+                report.entry();
+                step();
+                sum.add(entries.key(), entries.value());
+            } else {
+                entries = null;
+            }
+        }
+
+        EntrySum sumOfAll() {
+            while (entries != null) {
+                addNext();
+            }
+            return sum;
+        }
     }
 }
