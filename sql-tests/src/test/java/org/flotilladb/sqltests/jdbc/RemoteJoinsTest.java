@@ -58,6 +58,22 @@ class RemoteJoinsTest {
         assertTrue(requests < 30, requests + " requests");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SYSTEM_RANGE(2851, 3150)",
+                "(SELECT MOD(id * 77, 3101) x FROM big WHERE id <= 300)",
+                "(SELECT big x FROM small WHERE big > 0 UNION VALUES 9000, 17)"
+            })
+    void mergeNeedsFewRequestsWhateverItsSourceIs(String source) throws SQLException {
+        database.assertSame("CREATE TABLE merged (id INT PRIMARY KEY, n INT) AS SELECT id, 0 FROM big");
+        long requests = database.requests("MERGE INTO merged USING " + source + " s ON id = s.x"
+                + " WHEN MATCHED THEN UPDATE SET n = n + s.x"
+                + " WHEN NOT MATCHED THEN INSERT VALUES (s.x, -1)");
+        database.assertSame("SELECT * FROM merged ORDER BY id", "DROP TABLE merged");
+        assertTrue(requests < 40, requests + " requests");
+    }
+
     /** The first attempt fails at its second read, within the recursion. */
     @Test
     void recursiveQueryIsCompleteWhenItRunsAgain() throws SQLException {

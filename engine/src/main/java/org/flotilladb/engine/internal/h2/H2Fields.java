@@ -149,6 +149,7 @@ enum H2Fields {
     INDEX_CONDITIONS("indexConditions", "table.TableFilter"),
     CURSOR("cursor", "table.TableFilter", "index.IndexCursor"),
     IS_REVERSE("reverse", "index.IndexCursor"),
+    SEARCH_RESULT("cursor", "index.IndexCursor"),
     IN_COLUMN("inColumn", "index.IndexCursor"),
     IN_LIST("inList", "index.IndexCursor"),
     IN_RESULT("inResult", "index.IndexCursor");

@@ -4,6 +4,7 @@ import java.util.List;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.expression.function.table.TableFunction;
+import org.h2.index.Cursor;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
 import org.h2.index.IndexSort;
@@ -93,6 +94,15 @@ public final class H2Queries {
     /** May be null. */
     public static SearchRow currentRow(TableFilter filter) {
         return (SearchRow) H2Fields.CURRENT_ROW.get(filter);
+    }
+
+    /** The rows of the current search, or null. */
+    public static Cursor searchResult(IndexCursor cursor) {
+        return (Cursor) H2Fields.SEARCH_RESULT.get(cursor);
+    }
+
+    public static void setSearchResult(IndexCursor cursor, Cursor rows) {
+        H2Fields.SEARCH_RESULT.set(cursor, rows);
     }
 
     /** The column or the array of columns that IN searches, or null. */

@@ -43,7 +43,7 @@ final class JoinLookups {
     /** The values of the first columns of the index. */
     private final Expression[] key;
 
-    private final PushdownCursor outer;
+    private final TableFilter outer;
 
     /** The statement to which the following fields belong, or null. */
     private RunningCommand statement;
@@ -53,7 +53,7 @@ final class JoinLookups {
     /** 0 if each key has its own search. */
     private int batchSize;
 
-    private JoinLookups(TableFilter filter, PushdownIndex index, Expression[] key, PushdownCursor outer) {
+    private JoinLookups(TableFilter filter, PushdownIndex index, Expression[] key, TableFilter outer) {
         this.filter = filter;
         this.index = index;
         this.key = key;
@@ -63,7 +63,7 @@ final class JoinLookups {
     /** Returns null unless the conditions compare the first columns of the index with values, among them a column of an outer table. */
     static JoinLookups of(TableFilter filter, PushdownIndex index, List<IndexCondition> conditions) {
         Expression[] key = new Expression[conditions.size()];
-        PushdownCursor outer = null;
+        TableFilter outer = null;
         for (IndexCondition condition : conditions) {
             int position = condition.getCompareType() == Comparison.EQUAL
                     ? filter.getIndex().getColumnIndex(condition.getColumn())
@@ -74,8 +74,8 @@ final class JoinLookups {
             Expression value = condition.getExpression();
             if (value instanceof ExpressionColumn column
                     && column.getTableFilter() != null
-                    && H2Queries.cursor(column.getTableFilter()) instanceof PushdownCursor cursor) {
-                outer = cursor;
+                    && canReadAhead(column.getTableFilter(), filter, index)) {
+                outer = column.getTableFilter();
             } else if (!value.isConstant() && !(value instanceof Parameter) && !(value instanceof ExpressionColumn)) {
                 return null;
             }
@@ -84,6 +84,17 @@ final class JoinLookups {
         // In this process, a second search for many rows costs little more than keeping them.
         boolean isUnique = key.length == filter.getIndex().getUniqueColumnCount();
         return outer == null || (index.isLocal() && !isUnique) ? null : new JoinLookups(filter, index, key, outer);
+    }
+
+    private static boolean canReadAhead(TableFilter outer, TableFilter inner, PushdownIndex index) {
+        boolean isRemoteMerge = inner.getSelect() == null && !index.isLocal();
+        return H2Queries.cursor(outer) instanceof PushdownCursor || (isRemoteMerge && SourceRows.suits(outer));
+    }
+
+    private List<Row> outerAhead(int count) {
+        return H2Queries.cursor(outer) instanceof PushdownCursor cursor
+                ? cursor.ahead(count)
+                : SourceRows.ahead(outer, count);
     }
 
     /** Under SERIALIZABLE, rows that the query does not use would cause conflicts. */
@@ -160,11 +171,10 @@ final class JoinLookups {
         Column[] columns = filter.getIndex().getColumns();
         Value[] values = new Value[key.length];
         for (int i = 0; i < values.length; i++) {
-            values[i] = outerRow != null
-                            && key[i] instanceof ExpressionColumn column
-                            && column.getTableFilter() == outer.filter
-                    ? outerRow.getValue(column.getColumn().getColumnId())
-                    : key[i].getValue(session);
+            values[i] =
+                    outerRow != null && key[i] instanceof ExpressionColumn column && column.getTableFilter() == outer
+                            ? outerRow.getValue(column.getColumn().getColumnId())
+                            : key[i].getValue(session);
             int type = values[i].getValueType();
             int wanted = columns[i].getType().getValueType();
             boolean fits = KeyCodec.isWhole(wanted) ? KeyCodec.isWhole(type) : type == wanted && isKeyType(type);
@@ -213,7 +223,7 @@ final class JoinLookups {
     private List<Value[]> withLaterKeys(SessionLocal session, Value[] first) {
         Map<Object, Value[]> keys = new LinkedHashMap<>();
         keys.put(identity(first), first);
-        for (Row row : outer.ahead(batchSize)) {
+        for (Row row : outerAhead(batchSize)) {
             Value[] values = keys.size() > batchSize ? null : values(session, row);
             if (values != null && !hasNull(values) && !known.containsKey(identity(values))) {
                 keys.putIfAbsent(identity(values), values);
@@ -224,7 +234,7 @@ final class JoinLookups {
 
     /** Adds the known rows for the next outer rows. They are the outer rows of the next table in the join. */
     void addAhead(SessionLocal session, List<Row> rows, int count) {
-        for (Row row : known == null ? List.<Row>of() : outer.ahead(count)) {
+        for (Row row : known == null ? List.<Row>of() : outerAhead(count)) {
             Value[] values = rows.size() < count ? values(session, row) : null;
             if (values != null) {
                 rows.addAll(known.getOrDefault(identity(values), Matches.NONE).rows());
