@@ -6,11 +6,14 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowLimits;
 import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
 
@@ -20,8 +23,6 @@ import org.h2.result.Row;
  * of a row, but the change log names these values. Used once, by the thread of the job.
  */
 final class IndexBuild {
-    /** A batch that only reads may have more rows. */
-    private static final int READ_FACTOR = 4;
 
     private final ChangePlan plan;
     private final KeySpaceTable target;
@@ -30,8 +31,7 @@ final class IndexBuild {
     private final LeasedJob job;
     private final RowCopier copier;
 
-    /** The result of the last batch that has read rows. */
-    private KeyBatch lastRead;
+    private long rowCount;
 
     /** How many entries the last batch has written. */
     private int lastWritten;
@@ -48,28 +48,35 @@ final class IndexBuild {
     /** Ends the phase. The rows are those of the table after the statement: a complete copy, or those that the sessions write. */
     void run() throws SQLException {
         try (SortedEntries entries = new SortedEntries()) {
-            long rowCount = collect(entries);
-            write(entries.sorted(), rowCount);
+            batches.read(reader -> collect(reader, entries));
+            write(entries.sorted());
         }
         batches.run((transaction, next, maxKeys) -> next.endRows());
     }
 
-    private long collect(SortedEntries entries) throws SQLException {
-        byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, target.rowsPrefix()));
-        long rowCount = 0;
-        for (byte[] from = target.rowsPrefix(); from != null; from = lastRead.next()) {
+    private Void collect(KeyTransaction reader, SortedEntries entries) throws SQLException {
+        KeyCursor rows =
+                reader.scan(target.rowsPrefix(), KeyBytes.after(target.rowsPrefix()), false, KeyTransaction.BULK);
+        for (boolean hasMore = true; hasMore; ) {
             job.progress("reading rows", rowCount, plan.estimatedRows());
-            byte[] start = from;
-            batches.runPaced((transaction, next, maxKeys) -> {
-                lastRead = KeyBatch.ofRows(transaction, start, end, READ_FACTOR * maxKeys);
-                plan.run().evaluate(transaction, connection -> {
-                    lastRead.forEach((key, value) -> addEntries(key, value, entries));
-                    return null;
-                });
-            });
-            rowCount += lastRead.size();
+            try (OwnedJob.Step step = job.step()) {
+                hasMore = plan.run().evaluate(reader, connection -> addSome(rows, entries));
+            }
         }
-        return rowCount;
+        return null;
+    }
+
+    /** Returns false after the last row. */
+    private boolean addSome(KeyCursor rows, SortedEntries entries) {
+        for (long count = 0, sizeBytes = 0; count < KeyBatch.MAX_KEYS && sizeBytes < KeyBatch.MAX_BYTES; count++) {
+            if (!rows.next()) {
+                return false;
+            }
+            addEntries(rows.key(), rows.value(), entries);
+            sizeBytes += rows.value().length;
+            rowCount++;
+        }
+        return true;
     }
 
     private void addEntries(byte[] rowKey, byte[] stored, SortedEntries entries) {
@@ -83,7 +90,7 @@ final class IndexBuild {
         }
     }
 
-    private void write(Iterator<Map.Entry<byte[], byte[]>> sorted, long rowCount) throws SQLException {
+    private void write(Iterator<Map.Entry<byte[], byte[]>> sorted) throws SQLException {
         List<Map.Entry<byte[], byte[]>> pending = new ArrayList<>();
         long pendingBytes = 0;
         long written = 0;
@@ -117,13 +124,10 @@ final class IndexBuild {
         }
     }
 
-    /** Chooses between two entries with one key. The rows were read at different times, but one that has changed since is in the log. */
+    /** Chooses between two entries with one key. A row that is in the log may have another value by now, and gets its entry in the catch-up. */
     private Map.Entry<byte[], byte[]> owner(Map.Entry<byte[], byte[]> one, Map.Entry<byte[], byte[]> other)
             throws SQLException {
-        if (Arrays.equals(one.getValue(), other.getValue())) {
-            // A batch was repeated.
-            return one;
-        }
+
         return batches.read(reader -> {
             long number = KeyBytes.signedAt(other.getValue(), 0);
             if (copier.isLogged(reader, number)) {
