@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 
@@ -42,6 +45,23 @@ public final class StoredCatalog {
             transaction.delete(CatalogKeys.settings(DATABASE));
             return 0;
         });
+    }
+
+    public List<String> definitions() {
+        return keys(CatalogKeys.catalogRows(DATABASE)).stream()
+                .map(key -> new CatalogRow(transactions.read(reader -> reader.get(key))).sql())
+                .toList();
+    }
+
+    /** Returns the number of a table in the schema PUBLIC, and whether it has a layout. */
+    public TableParameter parameterOf(String table) {
+        Pattern parameter = Pattern.compile("(?s)TABLE \"PUBLIC\"\\.\"" + table + "\".*\\sWITH\\s+\"([^\"]+)\"");
+        return definitions().stream()
+                .map(parameter::matcher)
+                .filter(Matcher::find)
+                .map(found -> TableParameter.parse(found.group(1)))
+                .findFirst()
+                .orElseThrow();
     }
 
     public int definitionCount() {

@@ -50,6 +50,7 @@ public final class MemoryCluster {
     private volatile long now = 1;
     private volatile long locksLostAt;
     volatile boolean isProtected;
+    volatile boolean allowsRowLayouts = true;
     volatile Runnable commitListener = () -> {};
     private final AtomicReference<CommitFault> fault = new AtomicReference<>();
     private final AtomicLong commits = new AtomicLong();
@@ -86,6 +87,11 @@ public final class MemoryCluster {
     public MemoryCluster protect() {
         isProtected = true;
         return this;
+    }
+
+    /** With false, the cluster acts as if it had a node of a release without layouts. */
+    public void allowRowLayouts(boolean allows) {
+        allowsRowLayouts = allows;
     }
 
     /** The access of a process that uses the cluster exclusively. */

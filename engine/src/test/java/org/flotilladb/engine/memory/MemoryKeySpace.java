@@ -89,6 +89,11 @@ public final class MemoryKeySpace implements KeySpace {
     }
 
     @Override
+    public boolean allowsRowLayouts() {
+        return cluster.allowsRowLayouts;
+    }
+
+    @Override
     public void raiseCatalogEpoch() {
         cluster.catalogEpoch.incrementAndGet();
     }

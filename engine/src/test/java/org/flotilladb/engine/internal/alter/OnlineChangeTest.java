@@ -60,6 +60,7 @@ class OnlineChangeTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
     private static final int ROWS = 300;
     private static final long DATABASE = 1;
+    private static final String REWRITE = "ALTER TABLE t ALTER COLUMN u SET DATA TYPE INT USING u";
 
     /** Wide rows make a table large, and give the job several batches. */
     private static final List<String> SCHEMA = List.of(
@@ -187,12 +188,11 @@ class OnlineChangeTest {
                 "CREATE INDEX t_g ON t(g DESC, note)",
                 "CREATE INDEX t_pad ON t(g, pad)",
                 "CREATE UNIQUE INDEX IF NOT EXISTS t_u ON t(u);",
-                "ALTER TABLE t ADD COLUMN more INT DEFAULT 7 NOT NULL BEFORE g",
+                "ALTER TABLE t ADD COLUMN more INT DEFAULT 7 NOT NULL CHECK (more > 0) BEFORE g",
+                "ALTER TABLE t ADD COLUMN more INT UNIQUE FIRST",
                 "ALTER TABLE t ADD COLUMN twice INT GENERATED ALWAYS AS (2 * u) UNIQUE",
                 "ALTER TABLE t ADD COLUMN name VARCHAR USING (SELECT name FROM parent WHERE parent.id = g)",
-                "ALTER TABLE t DROP COLUMN note",
-                "ALTER TABLE t DROP COLUMN id",
-                "ALTER TABLE t ALTER COLUMN id SET DATA TYPE BIGINT",
+                "ALTER TABLE t ALTER COLUMN id SET DATA TYPE INT USING id",
                 "ALTER TABLE t ALTER COLUMN id SET DATA TYPE BIGINT USING 3 * id",
                 "ALTER TABLE t ALTER COLUMN g SET DATA TYPE VARCHAR(5)",
                 "ALTER TABLE t ALTER COLUMN g SET NOT NULL",
@@ -211,11 +211,51 @@ class OnlineChangeTest {
         onH2(statement);
         assertJobs("DONE");
         assertLikeH2("t");
-        onBoth(
-                statement.endsWith("DROP COLUMN id")
-                        ? "INSERT INTO t(u, g) VALUES (-5000, 5)"
-                        : "INSERT INTO t(id, u, g) VALUES (50000, -5000, 5)");
+        onBoth("INSERT INTO t(id, u, g) VALUES (50000, -5000, 5)");
         assertLikeH2("t");
+    }
+
+    /** The change log then has old rows in the layout, and the job reads rows of several lengths. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE UNIQUE INDEX t_u ON t(u, kind)",
+                "ALTER TABLE t ADD COLUMN more INT DEFAULT 3 REFERENCES parent",
+                "ALTER TABLE t ALTER COLUMN id SET DATA TYPE INT USING id"
+            })
+    void changeOfATableWithALayoutGivesTheResultOfH2(String statement) throws SQLException {
+        onBoth("ALTER TABLE t ADD COLUMN kind INT DEFAULT 7 AFTER id");
+        onBoth("ALTER TABLE t ALTER COLUMN u SET DATA TYPE BIGINT");
+        changeBesideWritesGivesTheResultOfH2(statement);
+        assertEquals(statement.contains("USING") ? 0 : 1, storedDomains().size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DROP COLUMN note", "DROP COLUMN id", "ALTER COLUMN id SET DATA TYPE BIGINT"})
+    void jobCopiesTheTableWhileANodeKnowsNoLayouts(String change) throws SQLException {
+        sql.cluster.allowRowLayouts(false);
+        betweenBatches(commit -> {
+            // The upgrade ends during the job.
+            sql.cluster.allowRowLayouts(true);
+            if (commit <= 6) {
+                writeRandomly();
+            }
+        });
+        run(owner, "ALTER TABLE t " + change);
+        onH2("ALTER TABLE t " + change);
+
+        assertJobs("DONE");
+        onBoth(change.endsWith(" id") ? "INSERT INTO t(u) VALUES -5000" : "INSERT INTO t(id) VALUES 50000");
+        assertLikeH2("t");
+        assertEquals(List.of(), storedDomains());
+    }
+
+    @Test
+    void jobCopiesTheTableForADefaultThatEachDryRunWouldChange() throws SQLException {
+        run(owner, "ALTER TABLE t ADD COLUMN made TIMESTAMP(9) DEFAULT LOCALTIMESTAMP(9) CHECK (made IS NOT NULL)");
+        assertJobs("DONE");
+        check(other, "SELECT COUNT(made) FROM t", Integer.toString(ROWS));
+        assertSound();
     }
 
     @ParameterizedTest
@@ -389,7 +429,7 @@ class OnlineChangeTest {
                 run(other, "UPDATE t SET g = 5 WHERE id = 1");
             }
         });
-        run(owner, "ALTER TABLE t DROP COLUMN u");
+        run(owner, REWRITE);
         sql.cluster.removeDropped();
         check(other, "SELECT g, document = REPEAT('d', 3000000) FROM t WHERE id = 1", "5,TRUE");
         check(other, "SELECT COUNT(*) FROM v", "300");
@@ -535,7 +575,7 @@ class OnlineChangeTest {
                 }
             }
         });
-        String statement = "ALTER TABLE t ADD COLUMN more INT";
+        String statement = REWRITE;
         if (cancels) {
             assertEquals("57014", fails(owner, statement).getSQLState());
         } else {
@@ -575,12 +615,12 @@ class OnlineChangeTest {
     void cancelledJobLeavesNoKeys() throws SQLException {
         betweenBatches(commit -> {
             if (commit == 2) {
-                check(other, "SELECT DESCRIPTION, STATE FROM FLOTILLA.JOBS", "ALTER TABLE t DROP COLUMN g,RUNNING");
+                check(other, "SELECT DESCRIPTION, STATE FROM FLOTILLA.JOBS", REWRITE + ",RUNNING");
                 writeRandomly();
                 run(other, "CALL FLOTILLA_CANCEL_JOB(1)");
             }
         });
-        assertEquals("57014", fails(owner, "ALTER TABLE t DROP COLUMN g").getSQLState());
+        assertEquals("57014", fails(owner, REWRITE).getSQLState());
         assertJobs("CANCELLED");
         assertLikeH2("t");
         assertEquals("55000", fails(other, "CALL FLOTILLA_CANCEL_JOB(1)").getSQLState());
@@ -623,8 +663,7 @@ class OnlineChangeTest {
             throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
         });
         try {
-            assertEquals(
-                    "57014", fails(owner, "ALTER TABLE t ADD COLUMN more INT").getSQLState());
+            assertEquals("57014", fails(owner, REWRITE).getSQLState());
         } finally {
             Progress.listen(null);
         }
@@ -667,6 +706,7 @@ class OnlineChangeTest {
             strings = {
                 "ALTER TABLE t ADD COLUMN twice INT GENERATED ALWAYS AS (2 * u) UNIQUE",
                 "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent",
+                "ALTER TABLE t ADD COLUMN more INT DEFAULT 3 REFERENCES parent AFTER g",
                 "CREATE INDEX t_pad ON t(g, pad)"
             })
     void nextProcessContinuesAfterACrashAtEachCommit(String statement) throws Exception {

@@ -285,6 +285,7 @@ class LargeLobTest {
                 "ALTER TABLE T ADD COLUMN MORE INT DEFAULT 7",
                 "ALTER TABLE T ALTER COLUMN ID BIGINT",
                 "ALTER TABLE T DROP COLUMN NAME",
+                "ALTER TABLE T ALTER COLUMN ID INT USING ID",
                 "ALTER TABLE T RENAME COLUMN NAME TO CALLED"
             })
     void alteredTableKeepsLobs(String alter) throws SQLException {
@@ -297,17 +298,31 @@ class LargeLobTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "DROP TABLE T",
-                "TRUNCATE TABLE T",
-                "DELETE FROM T",
-                "ALTER TABLE T DROP COLUMN B",
-                "UPDATE T SET B = NULL"
-            })
+    @ValueSource(strings = {"DROP TABLE T", "TRUNCATE TABLE T", "DELETE FROM T", "UPDATE T SET B = NULL"})
     void removedValueHasNoChunks(String statement) throws SQLException {
         insert(session, 1);
         insert(session, 2);
+        run(session, statement);
+        assertEquals(0, keysAfterCleaning());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE T SET NAME = NAME",
+                "UPDATE T SET ID = 2",
+                "MERGE INTO T VALUES (1, 'merged')",
+                "DELETE FROM T",
+                "TRUNCATE TABLE T",
+                "DROP TABLE T",
+                "ALTER TABLE T ALTER COLUMN ID INT USING ID"
+            })
+    void lobOfADroppedColumnStaysUntilItsRowIsWritten(String statement) throws SQLException {
+        insert(session, 1);
+        run(session, "ALTER TABLE T DROP COLUMN B");
+        assertEquals(chunks(1), keysAfterCleaning());
+        check(session, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE FINDING <> 'SUMMARY'", "");
+
         run(session, statement);
         assertEquals(0, keysAfterCleaning());
     }

@@ -20,7 +20,9 @@ import org.flotilladb.base.RowProgram;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.h2.engine.SessionLocal;
@@ -30,7 +32,9 @@ import org.h2.table.IndexColumn;
 import org.h2.value.CompareMode;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
+import org.h2.value.ValueBigint;
 import org.h2.value.ValueInteger;
+import org.h2.value.ValueNull;
 import org.h2.value.ValueNumeric;
 import org.h2.value.ValueVarchar;
 import org.junit.jupiter.api.Test;
@@ -51,6 +55,30 @@ class ProgramRunTest {
             true,
             List.of(TEXT),
             List.of(new RowAggregate(RowAggregate.Kind.SUM, DOUBLED), new RowAggregate(RowAggregate.Kind.MAX, TEXT)));
+
+    /** Of the rows that {@link #row} makes, the number has become a BIGINT, the texts are dropped, and a first column is new. */
+    private static final RowLayout LAYOUT = RowLayout.PLAIN.changed(
+            new TypeInfo[] {TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_VARCHAR, TypeInfo.TYPE_VARCHAR},
+            List.of(new RowLayout.Origin(-1, encoded(ValueVarchar.get("new"))), new RowLayout.Origin(0, null)),
+            true);
+
+    /** Groups by both columns, if the first is 'new'. */
+    private static final ScanProgram WIDENED = new ScanProgram(
+                    condition(
+                            Operator.EQUAL,
+                            RowExpression.column(0, Value.VARCHAR),
+                            RowExpression.constant(ValueVarchar.get("new"))),
+                    BitSet.valueOf(new byte[] {3}),
+                    true,
+                    List.of(RowExpression.column(0, Value.VARCHAR), RowExpression.column(1, Value.BIGINT)),
+                    List.of(new RowAggregate(RowAggregate.Kind.SUM, RowExpression.column(1, Value.BIGINT))))
+            .with(LAYOUT);
+
+    private static byte[] encoded(Value value) {
+        RowWriter out = new RowWriter();
+        RowCodec.write(out, value);
+        return out.toBytes();
+    }
 
     private static byte[] row(int number, String text) {
         return RowCodec.encode(
@@ -78,6 +106,7 @@ class ProgramRunTest {
         RowOrder order = new RowOrder(List.of(new RowOrder.Key(TEXT, 0)), 2);
         List<byte[]> programs = List.of(
                 PROGRAM.encode(),
+                WIDENED.encode(),
                 new ScanProgram(like("%a_"), null, true, PROGRAM.groupBy(), PROGRAM.aggregates(), entries, null)
                         .encode(),
                 new ScanProgram(like("a%"), null, false, List.of(), List.of(), null, order).encode(),
@@ -114,6 +143,25 @@ class ProgramRunTest {
         assertEquals(1, ProgramResult.decode(run.result()).rows().size());
         // A cluster with older nodes must not receive it.
         assertEquals(List.of(1, 2), List.of(PROGRAM.format(), program.format()));
+    }
+
+    @Test
+    void equalRowsOfDifferentLayoutsFormOneGroup() {
+        RowProgram run = ProgramRun.of(WIDENED.encode());
+        run.add(KEY, row(5, "a"));
+        run.add(KEY, LAYOUT.encode(new Value[] {ValueVarchar.get("new"), ValueBigint.get(5)}));
+        run.add(KEY, LAYOUT.encode(new Value[] {ValueNull.INSTANCE, ValueBigint.get(5)}));
+        run.add(KEY, row(5, "b"));
+
+        List<ProgramResult.ResultRow> rows = ProgramResult.decode(run.result()).rows();
+        assertEquals(1, rows.size());
+        assertEquals(10, rows.get(0).others().get(0).value().getLong());
+        TypeInfo[] types = {TypeInfo.TYPE_VARCHAR, TypeInfo.TYPE_BIGINT};
+        assertArrayEquals(
+                new Value[] {ValueVarchar.get("new"), ValueBigint.get(5)},
+                new StoredRow(0, rows.get(0).value(), types, LAYOUT, null, null).getValueList());
+        // A cluster with older nodes must not receive it.
+        assertEquals(4, WIDENED.format());
     }
 
     @Test

@@ -487,7 +487,7 @@ public class SchemaSafetyTest {
         runDdlAmong(there, fixture.session(), fixture.session());
     }
 
-    /** The table is so large that each DDL statement drops the range of the copied table. */
+    /** The table is so large that each copy drops the range of the original. */
     @Test
     void ddlOnLargeTableLosesNoRowsOfWriters() throws Exception {
         int rows = KeyRangeRemoval.FEW_KEYS + 1;
@@ -756,7 +756,9 @@ public class SchemaSafetyTest {
     private void runDdlAmong(AtomicInteger written, AtomicReference<Throwable> failure) throws SQLException {
         for (int i = 0; i < 8 && failure.get() == null; i++) {
             int before = written.get();
-            run(here, "CREATE INDEX I" + i + " ON T(V)", "ALTER TABLE T ADD COLUMN C" + i + " INT DEFAULT " + i);
+            // Every second statement copies the table.
+            String value = " INT DEFAULT " + i + (i % 2 == 0 ? " USING " + i : "");
+            run(here, "CREATE INDEX I" + i + " ON T(V)", "ALTER TABLE T ADD COLUMN C" + i + value);
             while (written.get() < before + 5 && failure.get() == null) {
                 Thread.yield();
             }

@@ -167,6 +167,17 @@ class BackupTest {
     }
 
     @Test
+    void restoreKeepsRowsOfSeveralLayouts() throws SQLException {
+        run(session, "INSERT INTO T VALUES (1, 'a')", "ALTER TABLE T ADD N INT DEFAULT 7 FIRST");
+        run(session, "INSERT INTO T VALUES (8, 2, 'b')", "ALTER TABLE T DROP COLUMN NAME");
+        backup();
+
+        SqlSession copy = restored();
+        check(copy, "SELECT * FROM T", "7,1;8,2");
+        check(copy, FINDINGS, "");
+    }
+
+    @Test
     void backupLacksChangesThatCommitWhileItRuns() throws SQLException {
         run(session, FILL);
         SqlSession other = source.session();

@@ -148,9 +148,17 @@ class BatchJobTest {
     void jobFailsIfItsTableIsCopied() throws SQLException {
         // The statement of the other process rejects the open batch.
         run(other, "SET LOCK_TIMEOUT 1");
-        beforeCommit(2, () -> run(other, "ALTER TABLE t ADD note VARCHAR"));
+        beforeCommit(2, () -> run(other, "ALTER TABLE t ADD note VARCHAR USING 'copied'"));
         assertFails("was copied by ALTER TABLE", session, RAISE);
         check(session, "SELECT SUM(n) FROM t", "1000");
+    }
+
+    @Test
+    void jobContinuesAfterANewColumn() throws SQLException {
+        run(other, "SET LOCK_TIMEOUT 1");
+        beforeCommit(2, () -> run(other, "ALTER TABLE t ADD kind INT DEFAULT 7 FIRST"));
+        run(session, RAISE);
+        check(session, "SELECT DISTINCT kind, n FROM t", "7,1");
     }
 
     @Test
