@@ -66,7 +66,7 @@ class ChangeStepTest {
         try (Connection admin = DriverManager.getConnection(url);
                 Statement sql = admin.createStatement()) {
             String from = fill(admin, "x");
-            sql.execute("ALTER TABLE t ADD m INT; UPDATE t SET m = 1");
+            sql.execute("ALTER TABLE t ADD m INT USING 0; UPDATE t SET m = 1");
             BlockingQueue<Changes.Change> heard = new LinkedBlockingQueue<>();
             Changes changes = Changes.of(() -> DriverManager.getConnection(url + ";QUERY_TIMEOUT=10"))
                     .tables("t")

@@ -120,7 +120,8 @@ class LogOfChangesTest {
         for (String sql : List.of(
                 "CREATE TABLE big (id INT PRIMARY KEY, n INT, text CLOB) AS SELECT x, x, NULL FROM SYSTEM_RANGE(1, 1100);"
                         + " UPDATE big SET text = REPEAT('c', 3000) WHERE id = 1; CREATE USER clerk PASSWORD 'p'",
-                "CREATE INDEX ON big (n); DELETE FROM t; ALTER TABLE big DROP COLUMN n; INSERT INTO t VALUES 2",
+                "CREATE INDEX ON big (n); DELETE FROM t; ALTER TABLE big DROP COLUMN n; INSERT INTO t VALUES 2;"
+                        + " ALTER TABLE big ADD kind INT DEFAULT 7 FIRST; UPDATE big SET kind = id WHERE id < 3",
                 "DROP TABLE big; DROP USER clerk")) {
             run(sql);
             scripts.put(run("CALL FLOTILLA_POSITION()"), run("SCRIPT NOPASSWORDS NOVERSION"));

@@ -44,6 +44,7 @@ class RestoreToPositionTest {
             "CALL FLOTILLA_IN_BATCHES('UPDATE big SET n = id')",
             "ALTER TABLE accounts ADD COLUMN IF NOT EXISTS note VARCHAR DEFAULT 'none'",
             "ALTER TABLE big DROP COLUMN IF EXISTS n",
+            "ALTER TABLE big ALTER COLUMN id SET DATA TYPE INT USING id",
             "CREATE OR REPLACE VIEW rich AS SELECT id FROM accounts WHERE balance > 0",
             "ALTER TABLE accounts DROP COLUMN IF EXISTS note",
             "DROP TABLE IF EXISTS big");

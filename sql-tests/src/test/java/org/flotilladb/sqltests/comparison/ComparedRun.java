@@ -29,6 +29,7 @@ import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Change;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
+import org.flotilladb.sqltests.comparison.StatementGrammar.Replacement;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 
@@ -39,6 +40,7 @@ final class ComparedRun implements AutoCloseable {
 
     private static final int STATEMENTS_IN_ROUND = 5;
     private static final int RECORDED_EACH = 11;
+    private static final int COLUMNS_CHANGED_EACH = 10;
     private static final int MAX_TABLE_ROWS = 2 * QueryGrammar.TABLE_ROWS;
 
     private static final List<String> WRITTEN_TABLES = Stream.of(
@@ -138,6 +140,9 @@ final class ComparedRun implements AutoCloseable {
             records = place != ComparedPlace.MEMORY || round >= rounds / 2;
             if (records && copy == null) {
                 copy = new FedCopy(admin, WRITTEN_TABLES);
+            }
+            if (round % COLUMNS_CHANGED_EACH == COLUMNS_CHANGED_EACH - 3) {
+                changeColumns();
             }
             round();
             linkedRound();
@@ -321,9 +326,29 @@ final class ComparedRun implements AutoCloseable {
         }
     }
 
+    private void changeColumns() throws SQLException {
+        Replacement replacement =
+                grammar.replacement(QueryGrammar.TABLES.get(random.nextInt(QueryGrammar.TABLES.size())));
+        if (copy != null) {
+            copy.follow(admin);
+            copy.fill(replacement.table(), replacement.column(), replacement.value());
+        }
+        define(StatementGrammar.dropViews());
+        for (List<String> statements :
+                List.of(replacement.statements(), grammar.createViews(), linked.changeColumns())) {
+            for (String sql : statements) {
+                define(sql);
+            }
+        }
+        written.addAll(WRITTEN_TABLES);
+        checkCommit();
+    }
+
     private void define(String sql) throws SQLException {
         history.add("/* administrator */ " + sql);
+        long keptBefore = Shortcut.KEPT_ROWS.uses();
         assertEquals(execute(h2Admin, sql), execute(admin, sql), sql);
+        totals.statementsWith.merge(Shortcut.KEPT_ROWS, Shortcut.KEPT_ROWS.uses() > keptBefore ? 1 : 0, Integer::sum);
     }
 
     /** The application must see its own commits in a view that an older statement of the neighbor reads, too. */
@@ -522,7 +547,7 @@ final class ComparedRun implements AutoCloseable {
         text.add(place + ", user " + user + ", thresholds " + maxRows + (hasSnapshots ? ", snapshots" : "")
                 + (isLazy ? ", lazy" : ""));
         for (int i = 0; i < history.size(); i++) {
-            if (i >= history.size() - 24 || history.get(i).matches("(?s)/.*( VIEW v|FOREIGN KEY).*")) {
+            if (i >= history.size() - 24 || history.get(i).matches("(?s)/.*( VIEW v|FOREIGN KEY| COLUMN ).*")) {
                 text.add(history.get(i));
             }
         }

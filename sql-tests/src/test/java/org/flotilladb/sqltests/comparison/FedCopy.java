@@ -50,6 +50,15 @@ final class FedCopy {
         }
     }
 
+    /** A new column causes no change, so the copy runs the migration itself. It must have all earlier changes. */
+    void fill(String table, String column, String value) {
+        tables.get(table).replaceAll(row -> {
+            String[] values = row.split("\\|", -1);
+            values[COLUMNS.indexOf(column.toUpperCase(Locale.ROOT))] = value;
+            return String.join("|", values);
+        });
+    }
+
     private void apply(String table, String oldRow, String newRow) {
         List<String> rows = tables.get(table);
         assertTrue(

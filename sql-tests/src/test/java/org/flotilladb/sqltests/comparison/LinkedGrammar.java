@@ -120,6 +120,15 @@ public final class LinkedGrammar {
         return schema;
     }
 
+    /** The triggers read the first columns by their indexes, so those stay. */
+    List<String> changeColumns() {
+        String alter = "ALTER TABLE " + TABLES.get(random.nextInt(TABLES.size()));
+        return List.of(
+                alter + " DROP COLUMN IF EXISTS spare",
+                alter + " ADD COLUMN spare INT DEFAULT 1 AFTER b",
+                alter + " ALTER COLUMN " + oneOf("id", "a") + " SET DATA TYPE BIGINT");
+    }
+
     private static String actions(long turn) {
         return " ON DELETE " + ACTIONS.get(Math.floorMod(turn, ACTIONS.size())) + " ON UPDATE "
                 + ACTIONS.get(Math.floorMod(2 * turn, ACTIONS.size()));

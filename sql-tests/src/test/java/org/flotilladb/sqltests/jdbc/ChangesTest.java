@@ -92,6 +92,7 @@ class ChangesTest {
     @Test
     void replacedTableHasAResetAndItsCopiedRowsDoNotAppear() throws SQLException {
         run("CREATE INDEX ON prices (n); INSERT INTO prices VALUES (3, 30); ALTER TABLE prices DROP COLUMN n");
+        run("ALTER TABLE prices ALTER COLUMN id SET DATA TYPE INT USING id");
         run("INSERT INTO prices VALUES 4; DROP TABLE prices");
 
         assertEquals(
@@ -100,11 +101,34 @@ class ChangesTest {
     }
 
     @Test
+    void changedColumnsCauseNoResetAndEachChangeHasTheColumnsOfItsTime() throws SQLException {
+        run("ALTER TABLE prices ADD kind INT DEFAULT 7 FIRST; UPDATE prices SET n = n + 1 WHERE id = 1");
+        run("ALTER TABLE prices DROP COLUMN n; ALTER TABLE prices ALTER COLUMN id SET DATA TYPE BIGINT");
+        run("UPDATE prices SET kind = kind WHERE id = 1; DELETE FROM prices WHERE id = 2");
+        run("ALTER TABLE prices RENAME COLUMN kind TO sort");
+
+        assertEquals(
+                List.of(
+                        "UPDATE|{\"KIND\":7,\"ID\":1,\"N\":10}|{\"KIND\":7,\"ID\":1,\"N\":11}",
+                        "DELETE|{\"KIND\":7,\"ID\":2}|null",
+                        "RESET|null|null"),
+                read("KIND, OLD_ROW, NEW_ROW", ", 'prices'"));
+    }
+
+    @Test
+    void listenerGoesOnWithoutAResetAfterANewColumn() throws Exception {
+        try (Changes.Registration unused = changes.listen(heard)) {
+            run("ALTER TABLE prices ADD kind INT DEFAULT 7; DELETE FROM prices WHERE id = 1");
+            assertEquals(7, heard.batches.take().changes().get(0).getLong("kind"));
+        }
+    }
+
+    @Test
     void listenerFollowsATableWhileItAndOthersAreRedefined() throws Exception {
         try (Changes.Registration unused = changes.listen(heard)) {
             run("DROP TABLE names; DELETE FROM prices WHERE id = 1");
             assertEquals(List.of("DELETE 1"), heard.next());
-            run("ALTER TABLE prices DROP COLUMN n");
+            run("ALTER TABLE prices DROP COLUMN n; ALTER TABLE prices ALTER COLUMN id SET DATA TYPE INT USING id");
             assertEquals(List.of("RESET PRICES"), heard.next());
             run("INSERT INTO prices VALUES 3");
             assertEquals("{\"ID\":3}", heard.batches.take().changes().get(0).newRow());

@@ -72,6 +72,17 @@ class PastTest {
     }
 
     @Test
+    void pastHasTheLayoutOfItsTime() throws SQLException {
+        run("CREATE TABLE t (id INT PRIMARY KEY, n INT) AS VALUES (1, 10); ALTER TABLE t ADD c INT DEFAULT 7 FIRST");
+        run("INSERT INTO t VALUES (8, 2, 20)");
+        before = position();
+        run("ALTER TABLE t DROP COLUMN c, n; ALTER TABLE t ADD c INT DEFAULT 9; UPDATE t SET c = 0 WHERE id = 2");
+
+        assertEquals(List.of("7|1|10", "8|2|20"), run("SELECT * FROM " + asOf("TABLE t")));
+        assertEquals(List.of("1|9", "2|0"), run("TABLE t"));
+    }
+
+    @Test
     void largeObjectOfADroppedTableIsCopiedToThePresent() throws SQLException {
         run("CREATE TABLE docs (id INT PRIMARY KEY, text CLOB) AS SELECT 1, REPEAT('ab', 300000)");
         before = position();

@@ -85,14 +85,18 @@ public final class SchemaChangeScenario {
                         null));
         List<Change> changes = List.of(
                 new Change(
-                        "ALTER TABLE accounts ADD COLUMN kind INT DEFAULT 1",
+                        "ALTER TABLE accounts ADD COLUMN kind INT DEFAULT 1 USING 1",
                         "killed while it copies",
                         checkpoint("COPY", 3)),
                 new Change(
-                        "ALTER TABLE accounts ALTER COLUMN balance SET DATA TYPE BIGINT",
+                        "ALTER TABLE accounts ALTER COLUMN balance SET DATA TYPE BIGINT USING balance",
                         "killed while it catches up",
                         checkpoint("CATCH_UP", 2)),
-                new Change("ALTER TABLE accounts DROP COLUMN note", "killed after its last fence", lastFence()),
+                new Change("ALTER TABLE accounts DROP COLUMN note", "without a job", null),
+                new Change(
+                        "ALTER TABLE accounts ADD COLUMN region INT DEFAULT 1 CHECK (region > 0) FIRST",
+                        "killed after its last fence",
+                        lastFence()),
                 new Change("CREATE UNIQUE INDEX accounts_code ON accounts(code)", "not killed", null),
                 new Change(
                         "ALTER TABLE accounts ADD FOREIGN KEY (client) REFERENCES clients",
@@ -103,8 +107,8 @@ public final class SchemaChangeScenario {
             for (Change change : changes) {
                 apply(sql, change);
             }
-            // Each job has two fences, and one is raised again after the kill.
-            int fences = 2 * changes.size() + 1;
+            // Each job has two fences, and one is raised again after the kill. The statement without a job has one.
+            int fences = 2 * changes.size();
             verify(sql, stop(first, fences) + stop(second, fences));
         }
     }
@@ -193,7 +197,7 @@ public final class SchemaChangeScenario {
         expect(sql, "SELECT SUM(commits) FROM clients", Long.toString(commits));
         expect(
                 sql,
-                "SELECT CONCAT_WS(' ', COUNT(*), SUM(kind), SUM(balance), SUM(writes)) FROM accounts",
+                "SELECT CONCAT_WS(' ', COUNT(*), SUM(kind * region), SUM(balance), SUM(writes)) FROM accounts",
                 (rows + CLIENTS) + " " + (rows + CLIENTS) + " 0 " + 2 * commits);
         expect(
                 sql,
