@@ -114,6 +114,10 @@ public final class CatalogEdit implements AutoCloseable {
         change.raiseEpoch();
     }
 
+    boolean isCommitted() {
+        return isCommitted;
+    }
+
     /** Waits for a lock that has prevented a fence, so that the next attempt does not stop the writers at once again. */
     @Override
     public void close() {

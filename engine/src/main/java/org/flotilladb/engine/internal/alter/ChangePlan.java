@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.StoredRow;
@@ -172,9 +173,22 @@ final class ChangePlan implements AutoCloseable {
         if (source == null) {
             return true;
         }
-        return writesRows()
-                ? conversion != null
-                : !newIndexes.isEmpty() || !newConstraints.isEmpty() || !newlyRequired.isEmpty() || !keepsRowNumbers();
+        return writesRows() ? conversion != null : readsRows();
+    }
+
+    private boolean readsRows() {
+        return !newIndexes.isEmpty() || !newConstraints.isEmpty() || !newlyRequired.isEmpty() || !keepsRowNumbers();
+    }
+
+    /** Returns whether the statement changes columns, and needs no row. A dropped primary key needs the last row number. */
+    boolean changesOnlyLayout() {
+        return source != null
+                && target != null
+                && run.watcher().createdTables().equals(Set.of(source.number()))
+                && !changesOtherKeys()
+                && !readsRows()
+                && target.layout().position(target.getMainIndexColumn())
+                        == source.layout().position(source.mainColumn());
     }
 
     /** In some modes, a foreign key creates a unique index in its parent. */

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.alter;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +55,7 @@ public final class OnlineChanges {
     }
 
     /**
-     * Runs a statement as a job, and returns at its end.
+     * Runs a statement as a job, and returns at its end. A new layout needs only the last step of a job.
      *
      * @return false if the statement needs no job, cannot be one, or has an error. Nothing was changed then
      */
@@ -71,7 +72,7 @@ public final class OnlineChanges {
                 state.newTable = reserveTable(database);
                 state.idsAbove = new CatalogCopy(database.id(), edit.transaction()).reserveIds();
                 if (!plan(edit, state)) {
-                    return false;
+                    return edit.isCommitted();
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
                 if (others.isEmpty()) {
@@ -96,10 +97,16 @@ public final class OnlineChanges {
         return database.transactions().advance(CatalogKeys.nextTable(database.id()), 1, 1);
     }
 
-    /** Completes the first checkpoint. Returns false if the statement does not suit a job. */
+    /** Completes the first checkpoint. Returns false if the statement does not suit a job, or is committed without one. */
     private boolean plan(CatalogEdit edit, ChangeCheckpoint state) {
         try (ChangePlan plan = ChangePlan.of(database, edit.transaction(), state)) {
             if (!plan.suitsJob()) {
+                // The catalog of a dry run lacks the change logs of other jobs.
+                if (plan.changesOnlyLayout()
+                        && jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE)
+                                .isEmpty()) {
+                    commitLayout(edit, plan);
+                }
                 return false;
             }
             if (plan.hasChangingDefault()) {
@@ -124,6 +131,15 @@ public final class OnlineChanges {
             // The session runs the statement itself, and reports its error.
             return false;
         }
+    }
+
+    /** The session would wait for a moment without writers. A busy table has none, and each attempt would fail its open transactions. */
+    private static void commitLayout(CatalogEdit edit, ChangePlan plan) {
+        Set<Long> tables = plan.run().fencedTables();
+        tables.retainAll(plan.before().keySet());
+        edit.fence(tables);
+        edit.adopt(plan.run(), plan.before(), plan.target().physicalId());
+        edit.commit();
     }
 
     /** Commits the job. From then on, all writers of its tables fill the change logs. */

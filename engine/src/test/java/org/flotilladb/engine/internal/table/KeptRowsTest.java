@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.StoredCatalog;
@@ -225,6 +226,24 @@ class KeptRowsTest {
         check(reader, "SELECT COUNT(*) FROM t", "2");
         run(session, "ALTER TABLE t " + change, "INSERT INTO t(id) VALUES 3");
         assertEquals("40001", fails(reader, "SELECT id, n FROM t").getSQLState());
+    }
+
+    @Test
+    void changeOfALargeTableWaitsForNoWriter() throws SQLException {
+        SqlDatabase process = sql.process();
+        SqlSession writer = sql.session(process);
+        run(writer, "CREATE TABLE u(id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n INT UNIQUE, pad VARCHAR)");
+        run(writer, "INSERT INTO u(n, pad) SELECT x, REPEAT('x', 600000) FROM SYSTEM_RANGE(1, 2)");
+        writer.setAutoCommit(false);
+        for (String change : List.of("ADD c INT DEFAULT 7", "DROP COLUMN n", "ALTER COLUMN id SET DATA TYPE BIGINT")) {
+            run(writer, "INSERT INTO u(pad) VALUES 'late'");
+            run(sql.session(process, "LOCK_TIMEOUT=1"), "ALTER TABLE u " + change);
+            assertEquals(
+                    "40001", assertThrows(SQLException.class, writer::commit).getSQLState());
+        }
+        run(session, "INSERT INTO u(pad) VALUES 'new'");
+        check(session, "SELECT id > 5, c FROM u ORDER BY id", "FALSE,7;FALSE,7;TRUE,7");
+        assertTrue(hasBarrier());
     }
 
     @Test
