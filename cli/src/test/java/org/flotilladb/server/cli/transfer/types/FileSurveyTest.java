@@ -163,7 +163,7 @@ class FileSurveyTest {
                     .mapToObj(parts::get)
                     .collect(Collectors.joining());
             ColumnProfile profile = new ColumnProfile();
-            profile.add(1, text, SourceRow.Kind.FIELD);
+            profile.add(1, text, SourceRow.Kind.FIELD, true);
             assertTrue(profile.hasValues(), text + ", seed " + seed);
         }
     }
