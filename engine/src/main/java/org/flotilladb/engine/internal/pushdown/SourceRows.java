@@ -27,7 +27,7 @@ final class SourceRows implements RowsAhead {
         this.current = rows.get();
     }
 
-    /** H2 has computed all rows of such a source before it returns the first one, so nobody can notice when they are read. */
+    /** H2 has computed all rows of such a source before it returns the first one, so the statement cannot notice when they are read. */
     static boolean suits(TableFilter source) {
         return source.getTable() instanceof VirtualTable || source.getTable() instanceof QueryExpressionTable;
     }
