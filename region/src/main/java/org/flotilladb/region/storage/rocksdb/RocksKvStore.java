@@ -38,6 +38,7 @@ import org.rocksdb.RocksObject;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.SstPartitionerFixedPrefixFactory;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
@@ -54,6 +55,7 @@ public final class RocksKvStore implements KvStore {
     private static final Family[] FAMILIES = Family.values();
     private static final long MAX_WAL_BYTES = 128L << 20;
     private static final int WAL_SHARE_OF_DISK = 32;
+    private static final long FIRST_LEVEL_BYTES = 64L << 20;
     private static final long LOCK_FILE_BYTES = 2L << 20;
 
     /** Large files go to the disk in such steps. The fsync of a commit would otherwise wait behind a whole file. */
@@ -71,6 +73,7 @@ public final class RocksKvStore implements KvStore {
     private final RocksDB db;
     private final Opening opening;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
+    private final WriteBatches batches;
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
     private final CloseGuard users;
@@ -144,6 +147,11 @@ public final class RocksKvStore implements KvStore {
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.WRITE) {
                 PrefixFilters.addTo(columns);
+                // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave a
+                // small
+                // first level soon, and move on without a merge, because the files there end where the catalog ends.
+                columns.setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
+                        .setSstPartitionerFactory(own(new SstPartitionerFixedPrefixFactory(1)));
             }
             if (family == Family.LOCK) {
                 // Each flush of a large commit reaches back to its primary, and so overlaps all earlier locks. A small
@@ -173,6 +181,7 @@ public final class RocksKvStore implements KvStore {
         for (int i = 0; i < FAMILIES.length; i++) {
             handles[i] = opened.get(i + 1);
         }
+        batches = new WriteBatches(handles);
         compactor = new RocksCompactor(
                 db,
                 List.of(handles),
@@ -661,23 +670,12 @@ public final class RocksKvStore implements KvStore {
         long sizeBytes = 0;
         for (Change change : changes) {
             sizeBytes += change.key().length + (change.value() == null ? 0 : change.value().length);
-        }
-        compactor.noteWritten(sizeBytes);
-        WriteBatch batch = MallocArenas.newBatch(sizeBytes);
-        for (Change change : changes) {
-            ColumnFamilyHandle handle = handles[change.family().ordinal()];
-            if (change.end() != null) {
-                batch.deleteRange(handle, change.key(), change.end());
-                if (change.family() == Family.WRITE) {
-                    // Rows are deleted in all their families at once.
-                    compactor.noteGarbage(change.key(), change.end(), approximateSizeBytes(change.key(), change.end()));
-                }
-            } else if (change.value() == null) {
-                batch.delete(handle, change.key());
-            } else {
-                batch.put(handle, change.key(), change.value());
+            if (change.end() != null && change.family() == Family.WRITE) {
+                // Rows are deleted in all their families at once.
+                compactor.noteGarbage(change.key(), change.end(), approximateSizeBytes(change.key(), change.end()));
             }
         }
-        return batch;
+        compactor.noteWritten(sizeBytes);
+        return batches.of(changes, sizeBytes);
     }
 }
