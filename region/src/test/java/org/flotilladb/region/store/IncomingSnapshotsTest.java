@@ -23,6 +23,7 @@ import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.MemberSettings;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.SnapshotChecksum;
 import org.flotilladb.region.store.host.IncomingSnapshots;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,7 @@ class IncomingSnapshotsTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Asked> asked = new ArrayDeque<>();
     private final List<String> ends = new ArrayList<>();
+    private final MemoryKvStore data = new MemoryKvStore();
     private final ManualClock clock = new ManualClock();
     /** The time of a response: a part for the distance, and one for each requested byte. */
     private long latencyNs;
@@ -74,7 +76,7 @@ class IncomingSnapshotsTest {
 
     private final IncomingSnapshots snapshots = new IncomingSnapshots(
             new MemberSettings(1, MAX_INCOMING, CHUNK_BYTES, BYTES_PER_TICK, 100, 100, 1, 64, false),
-            new MemoryKvStore(),
+            data,
             clock,
             scheduler,
             transport,
@@ -116,29 +118,73 @@ class IncomingSnapshotsTest {
     private long answerAll(int rowsLeft) {
         long bytes = 0;
         while (!asked.isEmpty()) {
-            Asked request = asked.poll();
-            lastMaxBytes = request.chunk.getMaxBytes();
-            clock.advance(latencyNs + nsPerByte * lastMaxBytes);
-            boolean done = rowsLeft == 0;
-            ByteString key = ByteString.copyFromUtf8(String.format("%09d", 1_000_000 - rowsLeft));
-            SnapshotChunkResponse.Builder chunk =
-                    SnapshotChunkResponse.newBuilder().setDone(done);
-            if (!done) {
-                chunk.setNext(key)
-                        .addRows(
-                                KeyValue.newBuilder().setKey(key).setValue(ByteString.copyFrom(new byte[CHUNK_BYTES])));
-                bytes += CHUNK_BYTES;
-                rowsLeft--;
-            }
-            chunk.setCrc32C(SnapshotChecksum.of(request.chunk, chunk));
-            request.handler.onResponse(Envelope.newBuilder()
-                    .setRegionResponse(RegionResponse.newBuilder().setSnapshotChunk(chunk))
-                    .build());
-            while (!tasks.isEmpty()) {
-                tasks.poll().run();
-            }
+            bytes += rowsLeft == 0 ? 0 : CHUNK_BYTES;
+            answer(rowsLeft);
+            rowsLeft = Math.max(0, rowsLeft - 1);
+            runTasks();
         }
         return bytes;
+    }
+
+    private void runTasks() {
+        while (!tasks.isEmpty()) {
+            tasks.poll().run();
+        }
+    }
+
+    private void answer(int rowsLeft) {
+        Asked request = asked.remove();
+        lastMaxBytes = request.chunk.getMaxBytes();
+        clock.advance(latencyNs + nsPerByte * lastMaxBytes);
+        ByteString key = ByteString.copyFromUtf8(String.format("%09d", 1_000_000 - rowsLeft));
+        SnapshotChunkResponse.Builder chunk = SnapshotChunkResponse.newBuilder().setDone(rowsLeft == 0);
+        if (rowsLeft > 0) {
+            chunk.setNext(key)
+                    .addRows(KeyValue.newBuilder().setKey(key).setValue(ByteString.copyFrom(new byte[CHUNK_BYTES])));
+        }
+        chunk.setCrc32C(SnapshotChecksum.of(request.chunk, chunk));
+        request.handler.onResponse(Envelope.newBuilder()
+                .setRegionResponse(RegionResponse.newBuilder().setSnapshotChunk(chunk))
+                .build());
+    }
+
+    /** Leaves the first chunk in its write, and the second one waiting. */
+    private Runnable answerTwiceBesideWrite() {
+        begin(1);
+        answer(2);
+        while (asked.isEmpty()) {
+            tasks.remove().run();
+        }
+        Runnable write = tasks.remove();
+        answer(1);
+        runTasks();
+        snapshots.tick();
+        return write;
+    }
+
+    @Test
+    void oneChunkIsRequestedAheadOfTheWrite() {
+        Runnable write = answerTwiceBesideWrite();
+        assertEquals(0, asked.size());
+        write.run();
+        runTasks();
+        answerAll(0);
+        assertEquals(List.of("arrived 1"), ends);
+        data.ingest(data.collections().get(0));
+        List<byte[]> keys = new ArrayList<>();
+        data.forEach(RegionData.ROWS.get(0), new byte[0], null, row -> keys.add(row.key()));
+        assertEquals(2, keys.size());
+    }
+
+    @Test
+    void stoppedTransferEndsAfterItsWrite() {
+        Runnable write = answerTwiceBesideWrite();
+        snapshots.close();
+        write.run();
+        runTasks();
+        assertEquals(List.of(), ends);
+        assertEquals(List.of(), data.collections());
+        assertEquals(0, asked.size());
     }
 
     @ParameterizedTest

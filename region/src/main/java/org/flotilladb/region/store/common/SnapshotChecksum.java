@@ -15,25 +15,31 @@ public final class SnapshotChecksum {
     private SnapshotChecksum() {}
 
     public static int of(SnapshotChunkRequest request, SnapshotChunkResponseOrBuilder chunk) {
-        CRC32C crc = new CRC32C();
-        crc.update(ByteBuffer.allocate(13)
+        int sizeBytes = Long.BYTES + Integer.BYTES + 1 + sizeOf(request.getFrom()) + sizeOf(chunk.getNext());
+        for (KeyValue row : chunk.getRowsList()) {
+            sizeBytes += sizeOf(row.getKey()) + sizeOf(row.getValue());
+        }
+        // One update for all rows: a copy costs less than four updates for each of them.
+        ByteBuffer all = ByteBuffer.allocate(sizeBytes)
                 .putLong(request.getSnapshotId())
                 .putInt(request.getFamilyValue())
-                .put((byte) (chunk.getDone() ? 1 : 0))
-                .flip());
-        add(crc, request.getFrom());
-        add(crc, chunk.getNext());
+                .put((byte) (chunk.getDone() ? 1 : 0));
+        add(all, request.getFrom());
+        add(all, chunk.getNext());
         for (KeyValue row : chunk.getRowsList()) {
-            add(crc, row.getKey());
-            add(crc, row.getValue());
+            add(all, row.getKey());
+            add(all, row.getValue());
         }
+        CRC32C crc = new CRC32C();
+        crc.update(all.array());
         return (int) crc.getValue();
     }
 
-    private static void add(CRC32C crc, ByteString bytes) {
-        crc.update(ByteBuffer.allocate(4).putInt(bytes.size()).flip());
-        for (ByteBuffer part : bytes.asReadOnlyByteBufferList()) {
-            crc.update(part);
-        }
+    private static int sizeOf(ByteString bytes) {
+        return Integer.BYTES + bytes.size();
+    }
+
+    private static void add(ByteBuffer all, ByteString bytes) {
+        bytes.copyTo(all.putInt(bytes.size()));
     }
 }

@@ -28,7 +28,6 @@ import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.SnapshotChecksum;
-import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Receives Raft snapshots for this Store. The Raft library sees the leader's message only after all rows are here: they
  * are requested chunk by chunk, verified, collected outside the live data and made durable. The loop starts each step;
- * other threads write the rows, one step of a snapshot at a time.
+ * other threads write the rows. The next chunk is requested while one is written, so a transfer holds two at most.
  */
 public final class IncomingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
@@ -166,7 +165,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    void close() {
+    public void close() {
         new ArrayList<>(byRegion.values()).forEach(Incoming::drop);
     }
 
@@ -181,6 +180,10 @@ public final class IncomingSnapshots {
         private int family;
         private ByteString from = ByteString.EMPTY;
         private int failures;
+        private boolean isWriting;
+        /** A chunk that has arrived while the one before is being written. */
+        private @Nullable SnapshotChunkResponse unwritten;
+
         private volatile boolean dropped;
         private volatile SnapshotChunkRequest asked = SnapshotChunkRequest.getDefaultInstance();
         private volatile long askedNs;
@@ -200,9 +203,12 @@ public final class IncomingSnapshots {
             byRegion.remove(offer.regionId(), this);
         }
 
+        /** A write that is running calls this again at its end. */
         private void deleteRows() {
-            rows.close();
-            data.dropCollection(name);
+            if (!isWriting) {
+                rows.close();
+                data.dropCollection(name);
+            }
         }
 
         private void fail(String why) {
@@ -216,8 +222,7 @@ public final class IncomingSnapshots {
 
         void skipRows() {
             family = RegionData.ROWS.size() - 1;
-            scheduler.execute(
-                    () -> take(SnapshotChunkResponse.newBuilder().setDone(true).build()));
+            received(SnapshotChunkResponse.newBuilder().setDone(true).build());
         }
 
         /** Requests the next chunk, now or when the bandwidth budget allows it. Called in the loop. */
@@ -269,8 +274,10 @@ public final class IncomingSnapshots {
                 loop.submit(() -> retry("the checksum of a chunk does not match: rows were damaged in transit"));
             } else {
                 long roundTripNs = clock.nanoTime() - askedNs;
-                loop.submit(() -> chunkSize.received(roundTripNs, !chunk.getDone()));
-                scheduler.execute(() -> take(chunk));
+                loop.submit(() -> {
+                    chunkSize.received(roundTripNs, !chunk.getDone());
+                    received(chunk);
+                });
             }
         }
 
@@ -288,27 +295,47 @@ public final class IncomingSnapshots {
             }
         }
 
-        /** Writes the rows of a chunk, on a thread of the scheduler. The last chunk waits for an fsync. */
-        private void take(SnapshotChunkResponse chunk) {
+        private void received(SnapshotChunkResponse chunk) {
+            failures = 0;
             if (dropped) {
-                loop.submit(this::deleteRows);
+                deleteRows();
                 return;
             }
+            unwritten = isWriting ? chunk : null;
+            if (isWriting) {
+                return;
+            }
+            isWriting = true;
+            KvStore.Family ofRows = RegionData.ROWS.get(family);
+            boolean last = chunk.getDone() && family == RegionData.ROWS.size() - 1;
+            scheduler.execute(() -> write(ofRows, chunk, last));
+            for (KeyValue row : chunk.getRowsList()) {
+                int bytes = row.getKey().size() + row.getValue().size();
+                budgetBytes -= bytes;
+                receivedBytes += bytes;
+            }
+            if (!last) {
+                family += chunk.getDone() ? 1 : 0;
+                from = chunk.getDone() ? ByteString.EMPTY : chunk.getNext();
+                next();
+            }
+        }
+
+        /** Runs on a thread of the scheduler. The last chunk waits for an fsync. */
+        private void write(KvStore.Family ofRows, SnapshotChunkResponse chunk, boolean last) {
             try {
-                long bytes = 0;
-                for (KeyValue row : chunk.getRowsList()) {
-                    rows.put(
-                            MvccCommands.family(asked.getFamily()),
-                            row.getKey().toByteArray(),
-                            row.getValue().toByteArray());
-                    bytes += row.getKey().size() + row.getValue().size();
+                if (!dropped) {
+                    for (KeyValue row : chunk.getRowsList()) {
+                        rows.put(
+                                ofRows,
+                                row.getKey().toByteArray(),
+                                row.getValue().toByteArray());
+                    }
+                    if (last) {
+                        rows.finish();
+                    }
                 }
-                boolean last = chunk.getDone() && family == RegionData.ROWS.size() - 1;
-                if (last) {
-                    rows.finish();
-                }
-                long taken = bytes;
-                loop.submit(() -> taken(chunk, taken, last));
+                loop.submit(() -> written(last));
             } catch (StorageException e) {
                 stop(e);
             }
@@ -316,6 +343,7 @@ public final class IncomingSnapshots {
 
         private void stop(StorageException e) {
             loop.submit(() -> {
+                isWriting = false;
                 if (dropped || e.kind() == StorageException.Kind.FULL) {
                     // Closing the Store drops its transfers first, so this failure is expected.
                     fail(String.valueOf(e.getMessage()));
@@ -325,11 +353,11 @@ public final class IncomingSnapshots {
             });
         }
 
-        private void taken(SnapshotChunkResponse chunk, long bytes, boolean last) {
-            budgetBytes -= bytes;
-            receivedBytes += bytes;
-            failures = 0;
-            if (last && !dropped) {
+        private void written(boolean last) {
+            isWriting = false;
+            if (dropped) {
+                deleteRows();
+            } else if (last) {
                 drop();
                 rows.close();
                 LOG.info(
@@ -338,15 +366,9 @@ public final class IncomingSnapshots {
                         receivedBytes >> 20,
                         TimeUnit.NANOSECONDS.toSeconds(clock.nanoTime() - beganNs));
                 listener.arrived(new Arrived(offer, name));
-                return;
+            } else if (unwritten != null) {
+                received(unwritten);
             }
-            if (chunk.getDone()) {
-                family++;
-                from = ByteString.EMPTY;
-            } else {
-                from = chunk.getNext();
-            }
-            next();
         }
     }
 
