@@ -1,6 +1,9 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.OwnedJob;
@@ -12,7 +15,7 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
- * Runs the small transactions of a job. Each commits the checkpoint with its writes, so no batch is lost or repeated, and
+ * Runs the small transactions of a job. Each batch commits the checkpoint with its writes, so none is lost or repeated, and
  * a former owner commits nothing. Used by the thread of the job.
  */
 final class BatchRunner {
@@ -31,7 +34,7 @@ final class BatchRunner {
     private final LeasedJob job;
     private ChangeCheckpoint state;
     private int maxKeys = KeyBatch.MAX_KEYS;
-    private long commits;
+    private final AtomicLong commits = new AtomicLong();
 
     BatchRunner(FlotillaDatabase database, LeasedJob job) {
         this.transactions = database.transactions();
@@ -53,7 +56,7 @@ final class BatchRunner {
     }
 
     long commits() {
-        return commits;
+        return commits.get();
     }
 
     /** Runs a batch after the pause that the load of the cluster requires. */
@@ -93,7 +96,25 @@ final class BatchRunner {
             }
         }
         state = next;
-        commits++;
+        commits.incrementAndGet();
+    }
+
+    /** Writes keys that the job would write again after a crash, so without a checkpoint. Several threads may call it at the same time. */
+    void put(List<Map.Entry<byte[], byte[]>> entries) {
+        try (OwnedJob.Step step = job.step()) {
+            transactions.run(transaction -> {
+                job.confirmOwner(transaction);
+                entries.forEach(entry -> transaction.put(entry.getKey(), entry.getValue()));
+                return 0;
+            });
+            commits.incrementAndGet();
+        } catch (KeySpaceException e) {
+            if (!IS_TOO_LARGE.test(e) || entries.size() == 1) {
+                throw e;
+            }
+            put(entries.subList(0, entries.size() / 2));
+            put(entries.subList(entries.size() / 2, entries.size()));
+        }
     }
 
     /** Runs reads at one timestamp. */

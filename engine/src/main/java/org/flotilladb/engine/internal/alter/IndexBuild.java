@@ -1,11 +1,10 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.table.EntryIndex;
@@ -24,6 +23,9 @@ import org.h2.result.Row;
  */
 final class IndexBuild {
 
+    /** One transaction is prepared while the Stores write the other. */
+    private static final int WRITERS = 2;
+
     private final ChangePlan plan;
     private final KeySpaceTable target;
     private final SessionLocal session;
@@ -32,9 +34,6 @@ final class IndexBuild {
     private final RowCopier copier;
 
     private long rowCount;
-
-    /** How many entries the last batch has written. */
-    private int lastWritten;
 
     IndexBuild(ChangePlan plan, BatchRunner batches, LeasedJob job, RowCopier copier) {
         this.plan = plan;
@@ -91,37 +90,24 @@ final class IndexBuild {
     }
 
     private void write(Iterator<Map.Entry<byte[], byte[]>> sorted) throws SQLException {
-        List<Map.Entry<byte[], byte[]>> pending = new ArrayList<>();
-        long pendingBytes = 0;
-        long written = 0;
-        while (sorted.hasNext()) {
-            Map.Entry<byte[], byte[]> entry = sorted.next();
-            int last = pending.size() - 1;
-            if (last >= 0 && Arrays.equals(pending.get(last).getKey(), entry.getKey())) {
-                pending.set(last, owner(pending.get(last), entry));
-                continue;
+        try (BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(WRITERS, batches::put)) {
+            long written = 0;
+            for (Map.Entry<byte[], byte[]> entry = nextOf(sorted), next; entry != null; entry = next, written++) {
+                for (next = nextOf(sorted);
+                        next != null && Arrays.equals(entry.getKey(), next.getKey());
+                        next = nextOf(sorted)) {
+                    entry = owner(entry, next);
+                }
+                if (writer.add(entry, 1, (long) entry.getKey().length + entry.getValue().length)) {
+                    job.progress("writing indexes", written / plan.newIndexes().size(), rowCount);
+                }
             }
-            if (pending.size() == KeyBatch.MAX_KEYS || pendingBytes >= KeyBatch.MAX_BYTES) {
-                job.progress("writing indexes", written / plan.newIndexes().size(), rowCount);
-                written += pending.size();
-                write(pending);
-                pendingBytes = 0;
-            }
-            pending.add(entry);
-            pendingBytes += entry.getKey().length + entry.getValue().length;
+            writer.flush();
         }
-        write(pending);
     }
 
-    /** Empties the list. */
-    private void write(List<Map.Entry<byte[], byte[]>> entries) throws SQLException {
-        while (!entries.isEmpty()) {
-            batches.runPaced((transaction, next, maxKeys) -> {
-                lastWritten = Math.min(maxKeys, entries.size());
-                entries.subList(0, lastWritten).forEach(entry -> transaction.put(entry.getKey(), entry.getValue()));
-            });
-            entries.subList(0, lastWritten).clear();
-        }
+    private static Map.Entry<byte[], byte[]> nextOf(Iterator<Map.Entry<byte[], byte[]>> entries) {
+        return entries.hasNext() ? entries.next() : null;
     }
 
     /** Chooses between two entries with one key. A row that is in the log may have another value by now, and gets its entry in the catch-up. */

@@ -56,6 +56,10 @@ final class JobStore {
         transaction.put(CatalogKeys.job(databaseId, record.id()), record.toBytes());
     }
 
+    void lockShared(KeyTransaction transaction, long id) {
+        transaction.lockShared(CatalogKeys.job(databaseId, id));
+    }
+
     void delete(KeyTransaction transaction, long id) {
         transaction.delete(CatalogKeys.job(databaseId, id));
     }

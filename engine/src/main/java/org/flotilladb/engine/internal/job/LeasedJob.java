@@ -30,7 +30,7 @@ public final class LeasedJob implements OwnedJob {
 
     private final AtomicLong steps = new AtomicLong();
 
-    /** Each transaction of the job that writes also saves a checkpoint. */
+    /** Each transaction of the job that writes also saves a checkpoint, or confirms its owner. */
     private final AtomicLong commits = new AtomicLong();
 
     private volatile Future<?> renewals;
@@ -148,6 +148,13 @@ public final class LeasedJob implements OwnedJob {
     @Override
     public void save(byte[] checkpoint) {
         store.write(transaction -> save(transaction, checkpoint));
+    }
+
+    /** Lets a transaction without a checkpoint commit only while this process owns the job. Several of them do not conflict. */
+    public void confirmOwner(KeyTransaction transaction) {
+        running(transaction);
+        store.lockShared(transaction, id);
+        commits.incrementAndGet();
     }
 
     private JobRecord owned(KeyTransaction transaction) {

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * DDL statements on large tables. The tests act before the commits of the job's thread, so the order of the job's
+ * DDL statements on large tables. The tests act before the commits of the job's threads, so the order of the job's
  * transactions and those of other sessions is fixed.
  */
 @Tag("heavy")
@@ -130,7 +130,7 @@ class OnlineChangeTest {
     }
 
     private static boolean isJobThread() {
-        return Thread.currentThread().getName().matches("flotilla-job-\\d+");
+        return Thread.currentThread().getName().matches("flotilla-(job-\\d+|load)");
     }
 
     /** Writes that keep {@code u} unique. Some rows exchange their values, or take that of a deleted row. */

@@ -10,6 +10,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.memory.MemoryCluster;
@@ -63,8 +64,12 @@ class JobRegistryTest {
             });
             KeyTransaction late = new AutonomousTransactions(firstKeys).reader();
             paused.save(late, new byte[] {1});
+            KeyTransaction withoutCheckpoint = new AutonomousTransactions(firstKeys).reader();
+            ((LeasedJob) paused).confirmOwner(withoutCheckpoint);
+            withoutCheckpoint.put(CatalogKeys.rows(1, 1), new byte[] {1});
             try (OwnedJob next = second.of("ann").resume(JobKind.IMPORT, "file")) {
                 assertEquals(FailureKind.CONFLICT, failure(late::commit));
+                assertEquals(FailureKind.CONFLICT, failure(withoutCheckpoint::commit));
                 assertEquals(FailureKind.REFUSED, failure(() -> paused.save(new byte[] {2})));
                 paused.fail("too late");
                 assertArrayEquals(new byte[0], next.checkpoint());
