@@ -102,12 +102,13 @@ public final class ImportJob implements AutoCloseable {
         committed = checkpoint;
     }
 
-    /** Each index and each foreign key adds at most one key to a row. */
+    /** Each index and each foreign key adds at most one key to a row. An integer primary key adds none: it is the key of the row. */
     public int keysPerRow(TableName table) throws SQLException {
         String ofTable = " WHERE TABLE_SCHEMA = ?1 AND TABLE_NAME = ?2";
         try (PreparedStatement query =
                 connection.prepareStatement("SELECT (SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES"
-                        + ofTable + ") + (SELECT COUNT(*) FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable
+                        + ofTable + " AND INDEX_CLASS NOT LIKE '%DelegateIndex')"
+                        + " + (SELECT COUNT(*) FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable
                         + " AND CONSTRAINT_TYPE = 'FOREIGN KEY')")) {
             query.setString(1, table.schema());
             query.setString(2, table.name());

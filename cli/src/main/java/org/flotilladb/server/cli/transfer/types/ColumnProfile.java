@@ -55,9 +55,6 @@ final class ColumnProfile {
     private final Map<String, String> spellings = new HashMap<>();
     private long addresses;
 
-    /** False if only the notations matter. The sizes, styles and spellings of the values then stay incomplete. */
-    private boolean choosesType;
-
     /** Whether a date with slashes or hyphens has two meanings. With points, the day is first unless something shows otherwise. */
     boolean hasOpenDateOrder;
 
@@ -79,18 +76,18 @@ final class ColumnProfile {
         return addresses == of(Family.NUMBER).count();
     }
 
-    void add(long line, String value, SourceRow.Kind kind, boolean needsType) {
-        choosesType = needsType;
+    /** @param choosesType false if only the notations matter. The sizes, styles and spellings of the values then stay incomplete */
+    void add(long line, String value, SourceRow.Kind kind, boolean choosesType) {
         if (!value.isEmpty()) {
-            of(classify(line, value, kind)).add(line, value);
+            of(classify(line, value, kind, choosesType)).add(line, value);
         }
     }
 
-    private Family classify(long line, String value, SourceRow.Kind kind) {
+    private Family classify(long line, String value, SourceRow.Kind kind, boolean choosesType) {
         if (kind == SourceRow.Kind.NESTED) {
             return Family.JSON;
         }
-        Family number = number(line, value, kind == SourceRow.Kind.LITERAL);
+        Family number = number(line, value, kind == SourceRow.Kind.LITERAL, choosesType);
         if (number != null) {
             return kind == SourceRow.Kind.STRING ? Family.TEXT : number;
         }
@@ -161,7 +158,7 @@ final class ColumnProfile {
     }
 
     /** Returns null if the value is not a number. */
-    private Family number(long line, String value, boolean isLiteral) {
+    private Family number(long line, String value, boolean isLiteral, boolean choosesType) {
         if (NumberText.isSmallInteger(value)) {
             for (int i = 0; i < numberStyles.length && !isLiteral && choosesType; i++) {
                 numberStyles[i].addSmallInteger(line, value);
@@ -176,8 +173,10 @@ final class ColumnProfile {
         decimalMark.add(line, value, withPoint, withComma);
         hasCommaInNumber |= value.indexOf(',') >= 0;
         addresses += withPoint == null && IP_ADDRESS.matcher(value).matches() ? 1 : 0;
-        measure(line, isLiteral ? null : value, withPoint, 0);
-        measure(line, isLiteral ? null : value, withComma, 1);
+        if (choosesType) {
+            measure(line, isLiteral ? null : value, withPoint, 0);
+            measure(line, isLiteral ? null : value, withComma, 1);
+        }
         return !isLiteral && NumberText.looksLikeCode(withPoint != null ? withPoint : withComma)
                 ? Family.CODE
                 : Family.NUMBER;
@@ -191,7 +190,7 @@ final class ColumnProfile {
 
     /** @param value null for a number of JSON, whose syntax says that only its value matters */
     private void measure(long line, String value, String plain, int notation) {
-        if (plain == null || !choosesType) {
+        if (plain == null) {
             return;
         }
         BigDecimal number = new BigDecimal(plain);
