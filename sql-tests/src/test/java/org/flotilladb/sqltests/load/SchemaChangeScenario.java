@@ -12,18 +12,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.MutationKind;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 
 /**
  * Changes a large table while two processes write it. Each statement runs in a process of its own, which is killed with
- * SIGKILL in one phase of its job. A process of the load then finishes the job. All clients have a heap of 256 MB.
+ * SIGKILL in one phase of its job. A process of the load then finishes the job. Or the leader of the table is killed in its place,
+ * and the statement must succeed. All clients have a heap of 256 MB.
  */
 public final class SchemaChangeScenario {
 
@@ -34,7 +38,13 @@ public final class SchemaChangeScenario {
     private static final int KILLED = 137;
     private static final int CLIENTS = AccountLoad.CLIENTS * AccountLoad.PROCESSES;
 
-    /** @param killsAt accepts the message after which the process is killed; null if it is not killed */
+    /** Who is killed. */
+    public enum Victim {
+        JOB,
+        LEADER
+    }
+
+    /** @param killsAt accepts the message of the job after which the victim is killed; null for no kill */
     private record Change(String sql, String fate, Predicate<Envelope> killsAt) {}
 
     private final Path directory;
@@ -42,9 +52,11 @@ public final class SchemaChangeScenario {
     private final String url;
     private final int rows;
     private final int perSecond;
+    private final Victim victim;
     private final List<String> problems = new ArrayList<>();
 
-    private SchemaChangeScenario(Path directory, ClusterProcesses cluster, int rows, int perSecond) {
+    private SchemaChangeScenario(Path directory, ClusterProcesses cluster, int rows, int perSecond, Victim victim) {
+        this.victim = victim;
         this.perSecond = perSecond;
         this.directory = directory;
         this.cluster = cluster;
@@ -54,16 +66,20 @@ public final class SchemaChangeScenario {
 
     /** Arguments: an empty directory, the numbers of nodes and rows, and the transactions a second of the load. The exit code is 1 after a problem. */
     public static void main(String[] args) throws Exception {
-        List<String> problems =
-                run(Path.of(args[0]), Integer.parseInt(args[1]), Integer.parseInt(args[2]), Integer.parseInt(args[3]));
+        List<String> problems = run(
+                Path.of(args[0]),
+                Integer.parseInt(args[1]),
+                Integer.parseInt(args[2]),
+                Integer.parseInt(args[3]),
+                Victim.JOB);
         problems.forEach(System.out::println);
         System.exit(problems.isEmpty() ? 0 : 1);
     }
 
     /** Prints the durations, and returns the problems. */
-    public static List<String> run(Path directory, int nodes, int rows, int perSecond) throws Exception {
+    public static List<String> run(Path directory, int nodes, int rows, int perSecond, Victim victim) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.startLinked(directory, nodes)) {
-            SchemaChangeScenario scenario = new SchemaChangeScenario(directory, cluster, rows, perSecond);
+            SchemaChangeScenario scenario = new SchemaChangeScenario(directory, cluster, rows, perSecond, victim);
             try (Connection connection = DriverManager.getConnection(scenario.url);
                     Statement sql = connection.createStatement()) {
                 scenario.run(sql);
@@ -97,7 +113,10 @@ public final class SchemaChangeScenario {
                         "ALTER TABLE accounts ADD COLUMN region INT DEFAULT 1 CHECK (region > 0) FIRST",
                         "killed after its last fence",
                         lastFence()),
-                new Change("CREATE UNIQUE INDEX accounts_code ON accounts(code)", "not killed", null),
+                new Change(
+                        "CREATE UNIQUE INDEX accounts_code ON accounts(code)",
+                        "killed while it writes entries",
+                        entries(2)),
                 new Change(
                         "ALTER TABLE accounts ADD FOREIGN KEY (client) REFERENCES clients",
                         "killed while it validates",
@@ -108,7 +127,8 @@ public final class SchemaChangeScenario {
                 apply(sql, change);
             }
             // Each job has two fences, and one is raised again after the kill. The statement without a job has one.
-            int fences = 2 * changes.size();
+            // The death of a leader may also end a transaction.
+            int fences = (victim == Victim.LEADER ? 3 : 2) * changes.size();
             verify(sql, stop(first, fences) + stop(second, fences));
         }
     }
@@ -120,6 +140,14 @@ public final class SchemaChangeScenario {
                         .anyMatch(mutation -> mutation.getValue()
                                 .toString(StandardCharsets.ISO_8859_1)
                                 .contains(phase))
+                && seen.incrementAndGet() == count;
+    }
+
+    /** Accepts the message with which a job writes entries of an index for the given time. It has no checkpoint, but a shared lock. */
+    private static Predicate<Envelope> entries(int count) {
+        AtomicInteger seen = new AtomicInteger();
+        return envelope -> envelope.getRegionRequest().getPrewrite().getMutationsList().stream()
+                        .anyMatch(mutation -> mutation.getKind() == MutationKind.SHARED_LOCK)
                 && seen.incrementAndGet() == count;
     }
 
@@ -150,12 +178,22 @@ public final class SchemaChangeScenario {
     private void apply(Statement sql, Change change) throws Exception {
         long beganNs = System.nanoTime();
         try (JavaProcess shell = start("org.flotilladb.server.cli.Main", "shell", url)) {
+            CompletableFuture<Void> reached = new CompletableFuture<>();
             if (change.killsAt != null) {
-                cluster.killAt(shell, change.killsAt, true).arm();
+                Predicate<Envelope> killsShell =
+                        message -> change.killsAt.test(message) && reached.complete(null) && victim == Victim.JOB;
+                cluster.killAt(shell, killsShell, true).arm();
             }
+            boolean killsLeader = change.killsAt != null && victim == Victim.LEADER;
+            int leader = killsLeader ? cluster.leaderOf(sql.getConnection(), "ACCOUNTS") : -1;
             shell.send(change.sql + ";\n");
             shell.endInput();
-            if (shell.waitFor(TIMEOUT_MS) != (change.killsAt == null ? 0 : KILLED)) {
+            if (killsLeader) {
+                reached.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                cluster.kill(leader);
+                cluster.start(leader);
+            }
+            if (shell.waitFor(TIMEOUT_MS) != (change.killsAt == null || killsLeader ? 0 : KILLED)) {
                 problems.add(change.sql + " was not " + change.fate + shell);
             }
         }
