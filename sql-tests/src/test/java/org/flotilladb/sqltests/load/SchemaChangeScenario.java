@@ -38,7 +38,7 @@ public final class SchemaChangeScenario {
     private static final int KILLED = 137;
     private static final int CLIENTS = AccountLoad.CLIENTS * AccountLoad.PROCESSES;
 
-    /** Who is killed. */
+    /** The process that the scenario kills. */
     public enum Victim {
         JOB,
         LEADER
