@@ -147,9 +147,8 @@ public final class RocksKvStore implements KvStore {
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.WRITE) {
                 PrefixFilters.addTo(columns);
-                // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave a
-                // small
-                // first level soon, and move on without a merge, because the files there end where the catalog ends.
+                // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave
+                // a small first level soon, and move on without a merge, because files end where the catalog ends.
                 columns.setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
                         .setSstPartitionerFactory(own(new SstPartitionerFixedPrefixFactory(1)));
             }

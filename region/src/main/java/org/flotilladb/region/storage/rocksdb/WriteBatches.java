@@ -11,7 +11,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * Builds RocksDB's write batches in Java, because a native call for each key costs more than its write to the buffer and the log together.
+ * Builds RocksDB's write batches in Java, because a native call for each key costs almost as much as its write.
  * The format is that of the write-ahead log, so RocksDB keeps it: see {@code db/write_batch.cc}. Immutable.
  */
 final class WriteBatches {
