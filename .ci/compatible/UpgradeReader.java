@@ -18,6 +18,8 @@ public class UpgradeReader {
                 }
                 if (reads) {
                     verify(sql.getResultSet(), step);
+                } else if (succeeds(sql, "CREATE TABLE migrated(id INT)")) {
+                    throw new AssertionError("the client has created the table again: " + step);
                 }
                 System.out.println(reads ? "reads" : "refused");
             }

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.mirror;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.MetaRecord;
@@ -35,7 +36,9 @@ final class CatalogIndex extends Index {
             List<Definition> stored = new ArrayList<>();
             for (Cursor all = rows.find(session, null, null, false); all.next(); ) {
                 MetaRecord row = new MetaRecord(all.get());
-                stored.add(new Definition(row.getId(), row.getObjectType(), row.getSQL()));
+                if (!ReleaseBarrier.isUnparsable(row.getId(), row.getObjectType())) {
+                    stored.add(new Definition(row.getId(), row.getObjectType(), row.getSQL()));
+                }
             }
             catalog.load(session, stored);
         } else if (!catalog.isLoading(first.getValue(0).getInt())) {
