@@ -21,7 +21,7 @@ final class MallocArenas {
     private static final Logger LOG = LoggerFactory.getLogger(MallocArenas.class);
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final long MAX_GROWTH_BYTES = 16L << 20;
-    static final long LARGE_BATCH_BYTES = 2 << 20;
+    private static final long LARGE_BATCH_BYTES = 2 << 20;
     /** Above the largest block whose release changes the thresholds of glibc. */
     private static final int MAPPED_BYTES = 33 << 20;
 

@@ -73,7 +73,6 @@ public final class RocksKvStore implements KvStore {
     private final RocksDB db;
     private final Opening opening;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
-    private final WriteBatches batches;
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
     private final CloseGuard users;
@@ -147,8 +146,8 @@ public final class RocksKvStore implements KvStore {
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.WRITE) {
                 PrefixFilters.addTo(columns);
-                // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave
-                // a small first level soon, and move on without a merge, because files end where the catalog ends.
+                // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave a
+                // small first level soon, and move on without a merge, because its files end where the catalog ends.
                 columns.setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
                         .setSstPartitionerFactory(own(new SstPartitionerFixedPrefixFactory(1)));
             }
@@ -180,7 +179,6 @@ public final class RocksKvStore implements KvStore {
         for (int i = 0; i < FAMILIES.length; i++) {
             handles[i] = opened.get(i + 1);
         }
-        batches = new WriteBatches(handles);
         compactor = new RocksCompactor(
                 db,
                 List.of(handles),
@@ -669,12 +667,23 @@ public final class RocksKvStore implements KvStore {
         long sizeBytes = 0;
         for (Change change : changes) {
             sizeBytes += change.key().length + (change.value() == null ? 0 : change.value().length);
-            if (change.end() != null && change.family() == Family.WRITE) {
-                // Rows are deleted in all their families at once.
-                compactor.noteGarbage(change.key(), change.end(), approximateSizeBytes(change.key(), change.end()));
-            }
         }
         compactor.noteWritten(sizeBytes);
-        return batches.of(changes, sizeBytes);
+        WriteBatch batch = MallocArenas.newBatch(sizeBytes);
+        for (Change change : changes) {
+            ColumnFamilyHandle handle = handles[change.family().ordinal()];
+            if (change.end() != null) {
+                batch.deleteRange(handle, change.key(), change.end());
+                if (change.family() == Family.WRITE) {
+                    // Rows are deleted in all their families at once.
+                    compactor.noteGarbage(change.key(), change.end(), approximateSizeBytes(change.key(), change.end()));
+                }
+            } else if (change.value() == null) {
+                batch.delete(handle, change.key());
+            } else {
+                batch.put(handle, change.key(), change.value());
+            }
+        }
+        return batch;
     }
 }
