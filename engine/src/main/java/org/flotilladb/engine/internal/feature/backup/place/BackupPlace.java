@@ -33,6 +33,11 @@ public interface BackupPlace {
     /** The names of files and of subdirectories, in any order. Empty only if the place certainly has none, or is a missing directory. */
     List<String> list() throws IOException;
 
+    /** The part of {@link #list} above a name. */
+    default List<String> listAfter(String name) throws IOException {
+        return list().stream().filter(each -> each.compareTo(name) > 0).toList();
+    }
+
     long sizeBytes(String name) throws IOException;
 
     /** Opens a part of a file, which the file must have. The caller reads no more than this part. */

@@ -5,39 +5,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.flotilladb.base.Digests;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the keys of this process, and signs requests with Signature Version 4. Immutable. */
 final class AwsCredentials {
     private static final String ALGORITHM = "AWS4-HMAC-SHA256";
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-
-    /** The keys of a role last an hour, and Amazon accepts a clock that is wrong by 15 minutes. */
-    private static final Duration RENEWAL_MARGIN = Duration.ofMinutes(20);
-
-    private record AssumedRole(List<String> source, AwsCredentials credentials, Instant renewal) {}
-
-    private static volatile @Nullable AssumedRole lastRole;
 
     private final String keyId;
     private final String secret;
@@ -58,51 +43,8 @@ final class AwsCredentials {
         String keyId = settings.get("aws.accessKeyId", "AWS_ACCESS_KEY_ID");
         String secret = settings.get("aws.secretAccessKey", "AWS_SECRET_ACCESS_KEY");
         return keyId.isEmpty() && secret.isEmpty()
-                ? ofWebIdentity(settings, timeoutMs)
+                ? RoleKeys.of(settings, timeoutMs)
                 : new AwsCredentials(keyId, secret, settings.get("aws.sessionToken", "AWS_SESSION_TOKEN"));
-    }
-
-    private static AwsCredentials ofWebIdentity(AwsSettings settings, long timeoutMs) throws IOException {
-        String role = settings.get("aws.roleArn", "AWS_ROLE_ARN");
-        String file = settings.get("aws.webIdentityTokenFile", "AWS_WEB_IDENTITY_TOKEN_FILE");
-        if (role.isEmpty() || file.isEmpty()) {
-            throw new BucketException("this process has no credentials; set AWS_ACCESS_KEY_ID and "
-                    + "AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE");
-        }
-        String url = settings.tokenServiceUrl();
-        List<String> source = List.of(url, role, file);
-        AssumedRole last = lastRole;
-        if (last != null && last.source().equals(source) && Instant.now().isBefore(last.renewal())) {
-            return last.credentials();
-        }
-        String token = readToken(file);
-        String form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleSessionName=flotilla&"
-                + query(Map.of("RoleArn", role, "WebIdentityToken", token));
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
-                .header("content-type", "application/x-www-form-urlencoded")
-                .POST(BodyPublishers.ofString(form));
-        try (AwsResponse response = AwsResponse.to(request, settings, timeoutMs, token)) {
-            XmlElement keys = response.document("AssumeRoleWithWebIdentityResponse")
-                    .child("AssumeRoleWithWebIdentityResult")
-                    .child("Credentials");
-            var found = new AwsCredentials(
-                    keys.text("AccessKeyId"), keys.text("SecretAccessKey"), keys.text("SessionToken"));
-            Instant expiration = Instant.parse(keys.text("Expiration"));
-            lastRole = new AssumedRole(source, found, expiration.minus(RENEWAL_MARGIN));
-            return found;
-        } catch (DateTimeParseException e) {
-            throw new BucketException("the keys of the role have no valid expiration; check AWS_ENDPOINT_URL_STS");
-        } catch (BucketException e) {
-            throw new BucketException("the role " + role + " cannot be assumed: " + e.getMessage(), "", e.isTransient);
-        }
-    }
-
-    private static String readToken(String file) throws BucketException {
-        try {
-            return Files.readString(Path.of(file)).strip();
-        } catch (IOException | IllegalArgumentException e) {
-            throw new BucketException("AWS_WEB_IDENTITY_TOKEN_FILE names no readable file; check path and permissions");
-        }
     }
 
     /** Returns all headers to send. The given ones have names in lower case, and the query is from {@link #query}. */

@@ -27,7 +27,7 @@ final class AwsResponse implements AutoCloseable {
 
     private static final int MIN_UPLOAD_BYTES_PER_TIMEOUT = 2 << 20;
     private static final Set<String> TRANSIENT_CODES =
-            Set.of("RequestTimeout", "OperationAborted", "Throttling", "IDPCommunicationError");
+            Set.of("RequestTimeout", "OperationAborted", "Throttling", "IDPCommunicationError", "InvalidIdentityToken");
 
     private final HttpResponse<?> head;
     private final TimedBody body = new TimedBody();
@@ -117,20 +117,24 @@ final class AwsResponse implements AutoCloseable {
         String region = head.headers().firstValue("x-amz-bucket-region").orElse(error.text("Region"));
         String remedy = switch (status / 100 == 3 ? "Redirect" : code) {
             case "Redirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException" ->
-                region.isEmpty() ? "check AWS_REGION and AWS_ENDPOINT_URL" : "set AWS_REGION to " + region;
+                "check AWS_REGION and AWS_ENDPOINT_URL";
+            case "InvalidObjectState" -> "bring the file back from its archive class";
             case "NoSuchBucket" -> "create the bucket, or correct its name";
             case "NoSuchUpload" -> "check that no other process writes backups there, and try again";
             case "InvalidAccessKeyId", "SignatureDoesNotMatch" -> "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
             case "ExpiredToken", "InvalidToken" -> "renew the credentials";
             case "RequestTimeTooSkewed" -> "correct the clock of this machine";
-            case "AccessDenied" -> "check the permissions of the credentials";
+            case "AccessDenied" ->
+                "check the permissions of the credentials, and whether the policy of the bucket needs FLOTILLA_S3_ENCRYPTION";
             default -> isTransient ? "try again later" : "check the bucket and the AWS_ variables";
         };
         String detail = error.text("Message");
         detail = (token.isEmpty() ? detail : detail.replace(token, "***")).replaceAll("\\s+", " ");
         String cause = head.uri().getAuthority() + " answered " + head.request().method() + " with "
                 + (status + " " + code).strip() + (detail.isEmpty() ? "" : String.format(" (%.400s)", detail));
-        return new BucketException(cause + "; " + remedy, code, isTransient);
+        BucketException refusal = new BucketException(cause + "; " + remedy, code, isTransient);
+        refusal.region = region.matches("[a-z0-9]+(-[a-z0-9]+)*") ? region : "";
+        return refusal;
     }
 
     private static BucketException broken(URI uri, IOException failure) {

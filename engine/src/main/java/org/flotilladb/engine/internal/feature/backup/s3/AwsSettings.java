@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.feature.backup.s3;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,41 @@ record AwsSettings(Function<String, @Nullable String> properties, Function<Strin
             throw new BucketException("AWS_REGION is invalid; set it to a name such as eu-west-1");
         }
         return region.isEmpty() ? "us-east-1" : region;
+    }
+
+    /** The same settings for a bucket in another region than the application. */
+    AwsSettings inRegion(String region) {
+        return new AwsSettings(name -> name.equals("aws.region") ? region : properties.apply(name), variables);
+    }
+
+    /** For a bucket whose policy demands that each upload asks for encryption. */
+    Map<String, String> encryptionHeaders() throws BucketException {
+        String[] parts = get("flotilla.s3_encryption", "FLOTILLA_S3_ENCRYPTION").split("=", 2);
+        if (!String.join("=", parts).matches("(AES256|aws:kms(:dsse)?(=[!-~]+)?)?")) {
+            throw new BucketException("FLOTILLA_S3_ENCRYPTION is invalid; set it to AES256, aws:kms or aws:kms=KEY");
+        }
+        String header = "x-amz-server-side-encryption";
+        return parts.length > 1
+                ? Map.of(header, parts[0], header + "-aws-kms-key-id", parts[1])
+                : parts[0].isEmpty() ? Map.of() : Map.of(header, parts[0]);
+    }
+
+    /** Where the agent of ECS or of EKS Pod Identity hands out keys, or an empty text. */
+    String containerUrl() throws BucketException {
+        String path = get("aws.containerCredentialsPath", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+        String url = path.isEmpty()
+                ? get("aws.containerCredentialsFullUri", "AWS_CONTAINER_CREDENTIALS_FULL_URI")
+                : "http://169.254.170.2" + path;
+        // Without TLS, the token and the keys must not leave the machine.
+        String local = "localhost|127(\\.\\d+){3}|169\\.254\\.170\\.23?|\\[::1]|\\[fd00:ec2::23]";
+        if (!url.isEmpty()
+                && !(isEndpoint(url.replaceFirst("\\?[\\w=&.-]*$", ""))
+                        && (url.startsWith("https:")
+                                || URI.create(url).getHost().matches(local)))) {
+            throw new BucketException(
+                    "the address in AWS_CONTAINER_CREDENTIALS_ is invalid; it needs https, a loopback address, or that of the agent of ECS or EKS");
+        }
+        return url;
     }
 
     int maxAttempts() throws BucketException {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -21,6 +22,12 @@ import java.util.concurrent.TimeUnit;
 record BucketClient(String bucket, AwsSettings settings, long timeoutMs, long firstPauseMs) {
     private static final long MAX_PAUSE_MS = 20_000;
 
+    /** Such a failure earns one more attempt. */
+    private static final String OTHER_REGION = "OtherRegion";
+
+    /** The regions that servers have named, by the address of the bucket. AWS_REGION also moves the other clients of an application. */
+    private static final Map<String, String> REGIONS = new ConcurrentHashMap<>();
+
     interface Attempt<T> {
         T run() throws IOException;
     }
@@ -31,7 +38,7 @@ record BucketClient(String bucket, AwsSettings settings, long timeoutMs, long fi
             try {
                 return attempt.run();
             } catch (BucketException e) {
-                if (!e.isTransient || count >= settings.maxAttempts()) {
+                if (!e.isTransient || count >= settings.maxAttempts() + (e.code.equals(OTHER_REGION) ? 1 : 0)) {
                     throw e;
                 }
             }
@@ -67,17 +74,26 @@ record BucketClient(String bucket, AwsSettings settings, long timeoutMs, long fi
             throw interrupted();
         }
         AwsCredentials credentials = AwsCredentials.of(settings, timeoutMs);
+        AwsSettings located = settings.inRegion(REGIONS.getOrDefault(settings.bucketUrl(bucket), settings.region()));
         String url =
-                settings.bucketUrl(bucket) + "/" + AwsCredentials.encode(key).replace("%2F", "/");
+                located.bucketUrl(bucket) + "/" + AwsCredentials.encode(key).replace("%2F", "/");
         URI uri = URI.create(query.isEmpty() ? url : url + "?" + AwsCredentials.query(query));
         // The publisher for arrays would copy the whole body at once.
         var stream = BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body, 0, sizeBytes));
         var publisher = sizeBytes == 0 ? BodyPublishers.noBody() : BodyPublishers.fromPublisher(stream, sizeBytes);
         HttpRequest.Builder request = HttpRequest.newBuilder(uri).method(method, publisher);
         credentials
-                .sign(method, uri, headers, ByteBuffer.wrap(body, 0, sizeBytes), settings.region(), Instant.now())
+                .sign(method, uri, headers, ByteBuffer.wrap(body, 0, sizeBytes), located.region(), Instant.now())
                 .forEach(request::header);
-        return AwsResponse.to(request, settings, timeoutMs, credentials.token);
+        try {
+            return AwsResponse.to(request, settings, timeoutMs, credentials.token);
+        } catch (BucketException e) {
+            if (e.region.isEmpty() || e.region.equals(located.region())) {
+                throw e;
+            }
+            REGIONS.put(settings.bucketUrl(bucket), e.region);
+            throw new BucketException(String.valueOf(e.getMessage()), OTHER_REGION, true);
+        }
     }
 
     /** Makes one attempt to open a part of an object. */

@@ -11,6 +11,9 @@ public final class BucketException extends IOException {
 
     final boolean isTransient;
 
+    /** The region of the bucket if the server has named it, or empty. */
+    String region = "";
+
     BucketException(String message) {
         this(message, "", false);
     }

@@ -74,8 +74,16 @@ public final class BucketPlace implements BackupPlace {
 
     @Override
     public List<String> list() throws IOException {
+        return listAfter("");
+    }
+
+    @Override
+    public List<String> listAfter(String name) throws IOException {
         Set<String> names = new LinkedHashSet<>();
         Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));
+        if (!name.isEmpty()) {
+            query.put("start-after", prefix + name);
+        }
         for (int count = 0; count < MAX_PAGES; count++) {
             XmlElement page =
                     client.retry(() -> client.send("GET", "", query, Map.of()).document("ListBucketResult"));

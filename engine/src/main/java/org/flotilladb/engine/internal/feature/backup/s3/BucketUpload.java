@@ -6,7 +6,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -14,6 +18,9 @@ import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 
 /** Writes an object with one request, or in parts. It keeps one part in memory. Used by one thread. */
 final class BucketUpload implements BackupPlace.NewFile {
+    /** Cloudflare R2 needs parts of equal size, and the size of a backup is not known at its start. */
+    static final int PART_BYTES = 32 << 20;
+
     private static final int MAX_PARTS = 10_000;
     private static final String WRITER_HEADER = "x-amz-meta-writer";
 
@@ -34,11 +41,6 @@ final class BucketUpload implements BackupPlace.NewFile {
         this.key = prefix + name;
     }
 
-    /** Grows from 8 to 64 MB, so that the parts that S3 allows hold 292 GB. */
-    static int partBytes(int index) {
-        return (8 << 20) << (index / (MAX_PARTS / 4));
-    }
-
     @Override
     public OutputStream content() {
         return new OutputStream() {
@@ -57,11 +59,11 @@ final class BucketUpload implements BackupPlace.NewFile {
     private void append(ByteBuffer bytes) throws IOException {
         beginStep();
         while (bytes.hasRemaining()) {
-            if (filledBytes == partBytes(partCount)) {
+            if (filledBytes == PART_BYTES) {
                 sendPart();
             }
             if (partCount == MAX_PARTS) {
-                throw new BucketException("the backup exceeds the limit of 292 GB for a bucket; use a directory");
+                throw new BucketException("the backup exceeds the limit of 312 GB for a bucket; use a directory");
             }
             if (filledBytes == part.length) {
                 part = Arrays.copyOf(part, Math.max(1 << 16, 2 * part.length));
@@ -94,13 +96,28 @@ final class BucketUpload implements BackupPlace.NewFile {
     }
 
     private String initiate() throws IOException {
-        AwsResponse response = client.send("POST", key, Map.of("uploads", ""), Map.of(WRITER_HEADER, writerId));
+        AwsResponse response = client.send("POST", key, Map.of("uploads", ""), objectHeaders());
         // The server of rclone has another name for the root element than Amazon.
         return required(XmlElement.parse(response.finish()).text("UploadId"), "UploadId");
     }
 
+    private Map<String, String> objectHeaders() throws BucketException {
+        Map<String, String> headers = new HashMap<>(client.settings().encryptionHeaders());
+        headers.put(WRITER_HEADER, writerId);
+        return headers;
+    }
+
     private String put(Map<String, String> query) throws IOException {
-        AwsResponse response = client.send("PUT", key, query, Map.of(), part, filledBytes);
+        Map<String, String> headers = query.isEmpty() ? objectHeaders() : new HashMap<>();
+        try {
+            // A bucket with Object Lock accepts no upload without a checksum.
+            MessageDigest md5 = MessageDigest.getInstance("MD5");
+            md5.update(part, 0, filledBytes);
+            headers.put("content-md5", Base64.getEncoder().encodeToString(md5.digest()));
+        } catch (NoSuchAlgorithmException e) {
+            // Java in FIPS mode has no MD5. The signature protects the content anyway.
+        }
+        AwsResponse response = client.send("PUT", key, query, headers, part, filledBytes);
         response.finish();
         return required(response.header("etag"), "ETag");
     }
@@ -115,22 +132,25 @@ final class BucketUpload implements BackupPlace.NewFile {
     @Override
     public void publish() throws IOException {
         beginStep();
-        if (uploadId.isEmpty()) {
-            client.retry(() -> put(Map.of()));
-            return;
+        if (!uploadId.isEmpty()) {
+            sendPart();
         }
-        sendPart();
-        byte[] body = ("<CompleteMultipartUpload>" + partsXml + "</CompleteMultipartUpload>").getBytes(UTF_8);
-        Map<String, String> headers = Map.of("content-type", "application/xml");
         try {
-            client.retry(() -> client.send("POST", key, Map.of("uploadId", uploadId), headers, body, body.length)
-                    .document("CompleteMultipartUploadResult"));
+            client.retry(() -> uploadId.isEmpty() ? put(Map.of()) : complete());
         } catch (BucketException e) {
-            if (!isPublished()) {
+            // A locked bucket refuses the repetition of a request that has succeeded.
+            if ((uploadId.isEmpty() && e.isTransient) || !isPublished()) {
                 throw e;
             }
         }
         uploadId = "";
+    }
+
+    private XmlElement complete() throws IOException {
+        byte[] body = ("<CompleteMultipartUpload>" + partsXml + "</CompleteMultipartUpload>").getBytes(UTF_8);
+        Map<String, String> headers = Map.of("content-type", "application/xml");
+        return client.send("POST", key, Map.of("uploadId", uploadId), headers, body, body.length)
+                .document("CompleteMultipartUploadResult");
     }
 
     /** Recognizes a completion whose response was lost. The size would not do: an older object may have the same. */

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -140,14 +141,14 @@ class BucketPlaceTest extends BucketContract {
 
     @Test
     void webPageIsNeitherAnUploadNorARange() {
-        bucket.inject("", 2, FakeBucket.answer(200, "<html/>"));
+        bucket.inject("", 3, FakeBucket.answer(200, "<html/>"));
         assertFails("no ETag", () -> write(place, "one", SMALL));
         assertFails("requested bytes 2-6", () -> place.read("one", 2, 5));
     }
 
     @Test
     void completionSucceedsOnlyIfTheObjectIsFromThisUpload() throws IOException {
-        byte[] content = Arrays.copyOf(SMALL, BucketUpload.partBytes(0) + 1);
+        byte[] content = Arrays.copyOf(SMALL, BucketUpload.PART_BYTES + 1);
         bucket.inject("PUT.*partNumber=2", 1, FakeBucket.error(500, "InternalError"));
         bucket.inject("POST.*uploadId", 1, FakeBucket.error(200, "InternalError"));
         bucket.inject("POST.*uploadId", 1, FakeBucket.LOST_RESPONSE);
@@ -162,7 +163,7 @@ class BucketPlaceTest extends BucketContract {
     void fileIsNotPublishedAfterAFailedWrite() throws IOException {
         bucket.inject("POST", 1, FakeBucket.error(403, "AccessDenied"));
         try (BackupPlace.NewFile file = place.create("one")) {
-            assertFails("permissions", () -> file.content().write(new byte[BucketUpload.partBytes(0) + 1]));
+            assertFails("permissions", () -> file.content().write(new byte[BucketUpload.PART_BYTES + 1]));
             assertFails("has failed", file::publish);
         }
     }
@@ -214,5 +215,68 @@ class BucketPlaceTest extends BucketContract {
             assertThrows(InterruptedIOException.class, in::readAllBytes);
             assertTrue(Thread.interrupted());
         }
+    }
+
+    @Test
+    void uploadsHaveAChecksumAndAskForEncryption() throws IOException {
+        variables.put("FLOTILLA_S3_ENCRYPTION", "aws:kms=alias/shop");
+        List<String> seen = new CopyOnWriteArrayList<>();
+        bucket.inject("PUT", 1, (fake, exchange) -> {
+            Stream.of("content-md5", "x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id")
+                    .forEach(name -> seen.add(exchange.getRequestHeaders().getFirst(name)));
+            FakeBucket.LOST_RESPONSE.handle(fake, exchange);
+        });
+        // The retention of the bucket refuses the second attempt.
+        bucket.inject("PUT", 9, FakeBucket.error(403, "RetentionPolicyNotMet"));
+        write(place, "one", "abc".getBytes(UTF_8));
+        assertEquals(List.of("kAFQmDzST7DWlj99KOF/cg==", "aws:kms", "alias/shop"), seen);
+        assertFails("RetentionPolicyNotMet", () -> write(place, "one", SMALL));
+        variables.put("FLOTILLA_S3_ENCRYPTION", "yes");
+        assertFails("FLOTILLA_S3_ENCRYPTION is invalid", () -> write(place, "two", SMALL));
+    }
+
+    @Test
+    void clientSignsForTheRegionThatTheServerNames() throws IOException {
+        properties.put("aws.maxAttempts", "1");
+        bucket.inject("DELETE", 9, (fake, exchange) -> {
+            exchange.getResponseHeaders().set("x-amz-bucket-region", "eu-north-1");
+            boolean fits =
+                    exchange.getRequestHeaders().getFirst("authorization").contains("/eu-north-1/");
+            FakeBucket.answer(fits ? 204 : 301, "").handle(fake, exchange);
+        });
+        place.delete("one");
+        place.delete("two");
+        assertEquals(3, bucket.requests().size());
+    }
+
+    @Test
+    void keysOfAContainerOutlastAFailedRenewal(@TempDir Path directory) throws IOException {
+        properties.keySet().removeIf(name -> name.contains("Key"));
+        variables.put("AWS_CONTAINER_CREDENTIALS_FULL_URI", properties.get("aws.endpointUrl") + "/agent");
+        variables.put(
+                "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+                Files.writeString(directory.resolve("token"), "hush\n").toString());
+        bucket.inject("GET /agent", 1, FakeBucket.answer(200, "<html/>"));
+        assertFails("is no JSON", place::list);
+        bucket.inject("GET /agent", 1, (fake, exchange) -> {
+            String keys = "{'AccessKeyId': 'id', 'SecretAccessKey': 's', 'Token': 't', 'Expiration': '"
+                    + Instant.now().plusSeconds(600) + "'}";
+            FakeBucket.answer(
+                            "hush".equals(exchange.getRequestHeaders().getFirst("authorization")) ? 200 : 401,
+                            keys.replace('\'', '"'))
+                    .handle(fake, exchange);
+        });
+        bucket.inject("GET /agent", 9, FakeBucket.error(403, "AccessDenied"));
+        assertEquals(place.list(), place.list());
+        assertEquals(3, bucket.requests().stream().filter("GET /agent"::equals).count());
+    }
+
+    /** No request is sent. */
+    @Test
+    void agentOfAContainerIsLocalOrHasTls() throws IOException {
+        variables.put("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://keys.example/v1");
+        assertFails("needs https", () -> settings().containerUrl());
+        variables.put("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/credentials/1");
+        assertEquals("http://169.254.170.2/v2/credentials/1", settings().containerUrl());
     }
 }

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,10 +61,12 @@ public final class FakeBucket implements AutoCloseable {
     private final Map<String, String> writers = new HashMap<>();
     private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
     private final List<Injection> injections = new CopyOnWriteArrayList<>();
-    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final List<String> requests = Collections.synchronizedList(new ArrayList<>());
     private final Map<String, String> earlierProperties = new HashMap<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HttpServer server;
+
+    public volatile int pageEntries = 2;
 
     public FakeBucket() throws IOException {
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -167,7 +171,7 @@ public final class FakeBucket implements AutoCloseable {
         return switch (exchange.getRequestMethod()) {
             case "PUT" -> {
                 objects.put(key, body);
-                writers.remove(key);
+                writers.put(key, exchange.getRequestHeaders().getFirst("x-amz-meta-writer"));
                 yield new Reply(200, "");
             }
             case "POST" -> {
@@ -239,15 +243,17 @@ public final class FakeBucket implements AutoCloseable {
         List<String> rest = objects.keySet().stream()
                 .filter(key -> key.startsWith(prefix))
                 .map(key -> prefix + key.substring(prefix.length()).replaceFirst("/.*", "/"))
-                .filter(key -> key.compareTo(query.getOrDefault("continuation-token", "")) > 0)
+                .filter(key ->
+                        key.compareTo(query.getOrDefault("continuation-token", query.getOrDefault("start-after", "")))
+                                > 0)
                 .distinct()
                 .toList();
-        StringBuilder xml = new StringBuilder(text("IsTruncated", Boolean.toString(rest.size() > 2)));
-        for (String key : rest.subList(0, Math.min(2, rest.size()))) {
+        StringBuilder xml = new StringBuilder(text("IsTruncated", Boolean.toString(rest.size() > pageEntries)));
+        for (String key : rest.subList(0, Math.min(pageEntries, rest.size()))) {
             boolean isFolder = key.endsWith("/") && !key.equals(prefix);
             xml.append(element(isFolder ? "CommonPrefixes" : "Contents", text(isFolder ? "Prefix" : "Key", key)));
         }
-        xml.append(rest.size() > 2 ? text("NextContinuationToken", rest.get(1)) : "");
+        xml.append(rest.size() > pageEntries ? text("NextContinuationToken", rest.get(pageEntries - 1)) : "");
         return new Reply(200, element("ListBucketResult", xml));
     }
 

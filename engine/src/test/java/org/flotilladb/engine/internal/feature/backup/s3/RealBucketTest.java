@@ -47,7 +47,7 @@ class RealBucketTest extends BucketContract {
     @Test
     void largeFileAppearsWhenPublishedAndDiscardsOthers() throws IOException {
         BucketPlace place = place("backups", "large +%&/");
-        byte[] content = random(2 * BucketUpload.partBytes(0));
+        byte[] content = random(2 * BucketUpload.PART_BYTES);
         try (BackupPlace.NewFile stale = place.create("stale");
                 BackupPlace.NewFile file = place.create("file")) {
             stale.content().write(content);
