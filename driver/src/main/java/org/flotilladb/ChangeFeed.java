@@ -168,7 +168,7 @@ final class ChangeFeed implements Changes.Registration {
         ChangePages.Page page = nextPage();
         if (!Objects.equals(page.readable(), readable)) {
             endStep();
-            rightsChanged(page.readable());
+            rightsChanged(page.readable(), page.clockOffsetMs());
             return 0;
         }
         add(page);
@@ -215,7 +215,7 @@ final class ChangeFeed implements Changes.Registration {
     }
 
     /** The listener misses the changes of a table while its user may not read it. So each table that comes or goes has a RESET. */
-    private void rightsChanged(Set<TableName> now) throws SQLException {
+    private void rightsChanged(Set<TableName> now, long clockOffsetMs) throws SQLException {
         if (turn != null) {
             throw new SQLException(
                     "The subscription '" + name + "' is for all tables, so its user must be an administrator.",
@@ -235,7 +235,7 @@ final class ChangeFeed implements Changes.Registration {
                 batches.add(
                         new Change(
                                 position,
-                                ChangeStep.timeOf(position),
+                                ChangeStep.timeOf(position, clockOffsetMs),
                                 0,
                                 table.schema(),
                                 table.name(),

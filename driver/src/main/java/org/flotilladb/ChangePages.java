@@ -34,7 +34,13 @@ final class ChangePages implements AutoCloseable {
      * @param cursor null in the last page of a scan
      * @param readable null unless the rights of the user select the tables
      */
-    record Page(List<String[]> rows, String to, ChangeOffset end, String cursor, Set<TableName> readable) {}
+    record Page(
+            List<String[]> rows,
+            String to,
+            ChangeOffset end,
+            String cursor,
+            Set<TableName> readable,
+            long clockOffsetMs) {}
 
     private final Connection connection;
     private final PreparedStatement query;
@@ -150,7 +156,14 @@ final class ChangePages implements AutoCloseable {
                     case "READABLE" -> readable.add(new TableName(row[SCHEMA], row[TABLE]));
                     case "PART" -> parts.add(row);
                     case "END" -> {
-                        return new Page(rows, row[POSITION], ChangeOffset.parse(row[OFFSET]), row[KEY], readable);
+                        long clockOffsetMs = row[TRANSACTION] == null ? 0 : Long.parseLong(row[TRANSACTION]);
+                        return new Page(
+                                rows,
+                                row[POSITION],
+                                ChangeOffset.parse(row[OFFSET]),
+                                row[KEY],
+                                readable,
+                                clockOffsetMs);
                     }
                     default -> rows.add(joined(parts, row));
                 }

@@ -47,6 +47,7 @@ final class ChangeStep implements AutoCloseable {
 
     private SortedTexts rows = new SortedTexts(ChangePages.COLUMNS);
     private long chars;
+    private long clockOffsetMs;
     private boolean hasSurplus;
 
     /** Null for now, until the first page has named it. */
@@ -110,6 +111,7 @@ final class ChangeStep implements AutoCloseable {
             }
         }
         cursor = page.cursor();
+        clockOffsetMs = page.clockOffsetMs();
         scanEnd = page.end();
         if (cursor == null) {
             scanFrom = scanEnd;
@@ -165,10 +167,10 @@ final class ChangeStep implements AutoCloseable {
         batches.finish(end);
     }
 
-    private static Changes.Change change(String[] row) {
+    private Changes.Change change(String[] row) {
         return new Changes.Change(
                 row[POSITION],
-                timeOf(row[POSITION]),
+                timeOf(row[POSITION], clockOffsetMs),
                 Long.parseLong(row[TRANSACTION]),
                 row[SCHEMA],
                 row[TABLE],
@@ -178,9 +180,9 @@ final class ChangeStep implements AutoCloseable {
                 row[NEW_ROW]);
     }
 
-    static Instant timeOf(String position) {
+    static Instant timeOf(String position, long clockOffsetMs) {
         return Instant.ofEpochMilli(
-                KeyHistory.timeMs(ChangeOffset.parse(position).timestamp()));
+                KeyHistory.timeMs(ChangeOffset.parse(position).timestamp()) - clockOffsetMs);
     }
 
     @Override

@@ -88,6 +88,12 @@ public final class ClusterVersion {
     /** Log entries with sorted runs. */
     public static final int SORTED_RUNS = 8;
 
+    /** Runs in the places of backups, and the settings that go there. */
+    public static final int BACKUP_RUNS = 8;
+
+    /** Timestamps that keep a constant distance from the wall clock. */
+    public static final int CLOCK_OFFSET = 8;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 8;
 

@@ -63,7 +63,10 @@ final class RegionHistory implements KeyHistory {
     public Limits limits() {
         HistoryResponse limits = BlockingCalls.await(client.limits());
         long keptFromTs = present.isInMemory() ? client.firstTs() : 0;
-        return new Limits(Math.max(limits.getSafePoint() + 1, keptFromTs), limits.getClockWrongUntil());
+        return new Limits(
+                Math.max(limits.getSafePoint() + 1, keptFromTs),
+                limits.getClockOffsetMs() == 0 ? limits.getClockWrongUntil() : limits.getOffsetAfter(),
+                limits.getClockOffsetMs());
     }
 
     @Override
@@ -77,11 +80,12 @@ final class RegionHistory implements KeyHistory {
         if (!(e.getCause() instanceof ClientException cause) || cause.kind() != FailureKind.TOO_OLD) {
             return e;
         }
+        Limits limits = limits();
         return new KeySpaceException(
                 FailureKind.NO_HISTORY,
-                "The history does not reach back to " + Instant.ofEpochMilli(KeyHistory.timeMs(timestamp))
+                "The history does not reach back to " + Instant.ofEpochMilli(limits.wallMs(timestamp))
                         + ": the oldest readable moment is "
-                        + Instant.ofEpochMilli(KeyHistory.timeMs(limits().oldestTs()) + 1)
+                        + Instant.ofEpochMilli(limits.wallMs(limits.oldestTs()) + 1)
                         + (present.isInMemory()
                                 ? ". A database in memory has a history only after its first FLOTILLA_POSITION(), and as long as"
                                 : ". A backup may have the state, and the future history is as long as")

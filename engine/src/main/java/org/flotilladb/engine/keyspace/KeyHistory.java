@@ -31,8 +31,13 @@ public interface KeyHistory {
     /**
      * @param oldestTs the oldest readable timestamp
      * @param clockWrongUntilTs the times in the timestamps up to this one may differ from the wall clock
+     * @param clockOffsetMs by how much the times in the later timestamps are ahead of it
      */
-    record Limits(long oldestTs, long clockWrongUntilTs) {}
+    record Limits(long oldestTs, long clockWrongUntilTs, long clockOffsetMs) {
+        public long wallMs(long timestamp) {
+            return timeMs(timestamp) - clockOffsetMs;
+        }
+    }
 
     Limits limits();
 

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.flotilladb.proto.CancelOperatorResponse;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ListRegionsRequest;
 import org.flotilladb.proto.ListRegionsResponse;
 import org.flotilladb.proto.ListStoresResponse;
@@ -74,6 +75,7 @@ final class AdminRequestHandler {
                 response.accept(PlacementResponse.newBuilder()
                         .setListStores(ListStoresResponse.newBuilder()
                                 .addAllStores(storeStatus())
+                                .addAllChosenSettings(chosenSettings())
                                 .setSettings(settingsInEffect())
                                 .setClusterId(state.init().getClusterId())
                                 .setSafePoint(safePoint.get()))
@@ -163,6 +165,14 @@ final class AdminRequestHandler {
         PlacementSettings.Builder known = all.toBuilder();
         aboveClusterVersion(all).forEach(known::clearField);
         return known.build();
+    }
+
+    private List<String> chosenSettings() {
+        return state.clusterVersion() < ClusterVersion.BACKUP_RUNS
+                ? List.of()
+                : state.settings().getAllFields().keySet().stream()
+                        .map(FieldDescriptor::getName)
+                        .toList();
     }
 
     private Stream<FieldDescriptor> aboveClusterVersion(PlacementSettings settings) {

@@ -25,7 +25,9 @@ final class HistoryHolds {
     /** The record after an entry. */
     static HistoryRecord after(HistoryRecord before, PlacementEntry entry) {
         HistoryRecord.Builder next = HistoryRecord.newBuilder()
-                .setClockWrongUntil(Math.max(before.getClockWrongUntil(), entry.getClockWrongUntil()));
+                .setClockWrongUntil(Math.max(before.getClockWrongUntil(), entry.getClockWrongUntil()))
+                .setClockOffsetMs(
+                        entry.getClockWrongUntil() > 0 ? entry.getClockOffsetMs() : before.getClockOffsetMs());
         HistoryHold hold = entry.getHold();
         before.getHoldsList().stream()
                 .filter(each -> !entry.hasHold() || !isReplaced(each, hold))
@@ -53,12 +55,8 @@ final class HistoryHolds {
             PlacementLog log,
             Consumer<PlacementResponse> response,
             Consumer<PlacementError> failed) {
-        Runnable answer = () -> response.accept(PlacementResponse.newBuilder()
-                .setHistory(HistoryResponse.newBuilder()
-                        .setClusterId(state.init().getClusterId())
-                        .setSafePoint(state.safePoint())
-                        .setClockWrongUntil(state.history().getClockWrongUntil()))
-                .build());
+        Runnable answer = () -> response.accept(
+                PlacementResponse.newBuilder().setHistory(limits(state)).build());
         HistoryHold hold = request.getHold();
         List<HistoryHold> replaced = state.history().getHoldsList().stream()
                 .filter(each -> isReplaced(each, hold))
@@ -75,5 +73,16 @@ final class HistoryHolds {
         } else {
             log.propose(PlacementEntry.newBuilder().setHold(hold).build(), answer, failed);
         }
+    }
+
+    private static HistoryResponse.Builder limits(PlacementState state) {
+        HistoryRecord history = state.history();
+        boolean hasOffset = history.getClockOffsetMs() != 0;
+        return HistoryResponse.newBuilder()
+                .setClusterId(state.init().getClusterId())
+                .setSafePoint(state.safePoint())
+                .setClockWrongUntil(hasOffset ? state.timestampBound() : history.getClockWrongUntil())
+                .setClockOffsetMs(history.getClockOffsetMs())
+                .setOffsetAfter(hasOffset ? history.getClockWrongUntil() : 0);
     }
 }

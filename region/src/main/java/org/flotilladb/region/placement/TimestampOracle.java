@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * <p>The time in timestamps follows the wall clock, but its rate is between half and twice the rate of the monotonic
  * clock. So if the wall clock jumps back, locks still expire, and if it jumps ahead, locks do not all expire
  * immediately. The time of a new leader starts at its wall clock or at the bound of its predecessor, whichever is
- * later.
+ * later. A large distance would take too long to close, so it stays as an offset.
  */
 public final class TimestampOracle {
     /** How far the committed bound is ahead of the clock, in milliseconds. */
@@ -26,7 +26,7 @@ public final class TimestampOracle {
     /**
      * A new leader starts at most this far after the committed bound (one day). If its clock is wrong, a larger step
      * would let all locks expire, and garbage collection could remove versions that are still in use. After a long
-     * downtime, the timestamps catch up gradually.
+     * downtime, the rest of the distance becomes the offset.
      */
     static final long MAX_SKIP_MS = 86_400_000L;
     /**
@@ -53,6 +53,9 @@ public final class TimestampOracle {
     private long sinceNs;
 
     private long readNs;
+
+    /** The time in timestamps follows the wall clock at this distance. */
+    private long offsetMs;
 
     /** @param extend requests a higher bound; called on any thread */
     TimestampOracle(Clock clock, LeaseClock leases, Runnable extend) {
@@ -102,14 +105,23 @@ public final class TimestampOracle {
         long readNow = clock.nanoTime();
         long elapsedNs = Math.max(0, readNow - readNs);
         readNs = readNow;
-        long wallMs = Math.max(-MAX_AWAY_MS, Math.min(MAX_AWAY_MS, clock.wallMs() - baseMs));
+        long wallMs = Math.max(-MAX_AWAY_MS, Math.min(MAX_AWAY_MS, clock.wallMs() - baseMs + offsetMs));
         sinceNs = Math.max(sinceNs + elapsedNs / 2, Math.min(wallMs * NS_IN_MS, sinceNs + 2 * elapsedNs));
         return baseMs + sinceNs / NS_IN_MS;
     }
 
-    /** Whether the time in timestamps is that of the wall clock, so that a user can name a past state by its time. */
+    /** Accepts a large distance from the wall clock as the offset, and returns the offset. */
+    synchronized long align() {
+        long aheadMs = Math.max(-MAX_AWAY_MS, Math.min(MAX_AWAY_MS, nowMs() - clock.wallMs()));
+        if (Math.abs(aheadMs - offsetMs) > MAX_EARLY_MS) {
+            offsetMs = Math.abs(aheadMs) > MAX_EARLY_MS ? aheadMs : 0;
+        }
+        return offsetMs;
+    }
+
+    /** Whether the time in timestamps is that of the wall clock with its offset, so that a user can name a past state by its time. */
     synchronized boolean followsClock() {
-        long behindMs = clock.wallMs() - nowMs();
+        long behindMs = clock.wallMs() + offsetMs - nowMs();
         return behindMs <= MAX_BEHIND_MS && behindMs >= -MAX_EARLY_MS;
     }
 
@@ -135,7 +147,7 @@ public final class TimestampOracle {
      *
      * @param isAlone whether the group has no other member, as in a database that is closed for days. No other clock could be right
      */
-    synchronized void lead(long committedBound, boolean isAlone) {
+    synchronized void lead(long committedBound, boolean isAlone, long committedOffsetMs) {
         last = Math.max(last, committedBound);
         long promisedMs = TimestampFormat.physicalMs(last);
         // A committed bound never decreases. So a wrong wall clock must not use up the range of the timestamp format.
@@ -144,12 +156,17 @@ public final class TimestampOracle {
         long wallMs = clock.wallMs();
         if (wallMs > latestMs) {
             LOG.warn(
-                    "The clock of this node is {} days ahead of the last timestamp. Timestamps continue {} days after it and follow the"
-                            + " clock at twice its rate. Correct the clock, unless the cluster was stopped for this time",
+                    "The clock of this node is {} days ahead of the last timestamp. Timestamps continue {} days after it."
+                            + " Correct the clock, unless the cluster was stopped for this time",
                     (wallMs - promisedMs) / MAX_SKIP_MS,
                     (latestMs - promisedMs) / MAX_SKIP_MS);
         }
         baseMs = Math.max(Math.min(wallMs, latestMs), promisedMs + 1);
+        offsetMs = committedOffsetMs;
+        if (offsetMs > 0 && promisedMs - MAX_EARLY_MS > wallMs) {
+            // With the same offset, the times before a restart or an election stay usable.
+            baseMs = Math.max(baseMs, Math.min(wallMs + offsetMs, promisedMs + MAX_SKIP_MS));
+        }
         sinceNs = 0;
         readNs = clock.nanoTime();
         extensionWanted = false;

@@ -84,7 +84,10 @@ final class TimestampService {
     void lead(long committedBound) {
         extensionProposed = false;
         sequences.clear();
-        oracle.lead(committedBound, state.members() != null && state.members().getPeersCount() == 1);
+        oracle.lead(
+                committedBound,
+                state.members() != null && state.members().getPeersCount() == 1,
+                state.history().getClockOffsetMs());
         extendBound();
     }
 
@@ -121,8 +124,10 @@ final class TimestampService {
         }
         extensionProposed = true;
         PlacementEntry.Builder entry = PlacementEntry.newBuilder().setTimestampBound(oracle.nextBound());
-        if (!oracle.followsClock() && state.clusterVersion() >= ClusterVersion.HISTORY) {
-            entry.setClockWrongUntil(entry.getTimestampBound());
+        long offsetMs = state.clusterVersion() >= ClusterVersion.CLOCK_OFFSET ? oracle.align() : 0;
+        boolean isExact = oracle.followsClock() && offsetMs == state.history().getClockOffsetMs();
+        if (!isExact && state.clusterVersion() >= ClusterVersion.HISTORY) {
+            entry.setClockWrongUntil(entry.getTimestampBound()).setClockOffsetMs(offsetMs);
         }
         log.propose(
                 entry.build(),

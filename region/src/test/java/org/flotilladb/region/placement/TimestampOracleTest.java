@@ -45,7 +45,7 @@ class TimestampOracleTest {
     }
 
     private void lead(long bound) {
-        oracle.lead(bound, false);
+        oracle.lead(bound, false, 0);
         oracle.lease(Lease.FOREVER);
         oracle.committed(oracle.nextBound());
     }
@@ -106,14 +106,14 @@ class TimestampOracleTest {
     @CsvSource({"true", "false"})
     void afterAStopOfDaysOnlyALoneMemberTrustsItsClock(boolean isAlone) {
         clock.pass(64 * HOUR_MS);
-        oracle.lead(TimestampFormat.of(START_MS, 0), isAlone);
+        oracle.lead(TimestampFormat.of(START_MS, 0), isAlone, 0);
         assertEquals(isAlone, oracle.followsClock());
     }
 
     @Test
     void loneMemberWhoseClockWasYearsAheadKeepsItsOrderAndAdmitsTheDistance() {
         clock.wallMs += 20_000 * HOUR_MS;
-        oracle.lead(TimestampFormat.of(START_MS, 0), true);
+        oracle.lead(TimestampFormat.of(START_MS, 0), true, 0);
         long bound = oracle.nextBound();
         clock.wallMs = START_MS;
         lead(bound);
@@ -176,5 +176,27 @@ class TimestampOracleTest {
         // The cluster may have been stopped for this time, and its timestamps catch up.
         clock.pass(HOUR_MS);
         assertEquals(2 * HOUR_MS, TimestampFormat.physicalMs(next()) - TimestampFormat.physicalMs(first));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {9000, -64})
+    void largeDistanceFromTheClockBecomesAnOffset(long boundAheadHours) {
+        lead(TimestampFormat.of(START_MS + boundAheadHours * HOUR_MS, 0));
+        long offsetMs = oracle.align();
+        clock.pass(HOUR_MS);
+        assertTrue(oracle.followsClock());
+        assertEquals(offsetMs, oracle.align());
+        assertEquals(clock.wallMs + offsetMs, TimestampFormat.physicalMs(next()));
+    }
+
+    @Test
+    void offsetOutlastsARestartUntilTheClockHasPassedTheTimestamps() {
+        long bound = TimestampFormat.of(START_MS + 5 * HOUR_MS, 0);
+        clock.pass(HOUR_MS);
+        oracle.lead(bound, true, 5 * HOUR_MS);
+        assertEquals(5 * HOUR_MS, oracle.align());
+        clock.pass(5 * HOUR_MS);
+        oracle.lead(bound, true, 5 * HOUR_MS);
+        assertEquals(0, oracle.align());
     }
 }

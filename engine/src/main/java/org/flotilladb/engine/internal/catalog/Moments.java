@@ -50,6 +50,13 @@ public final class Moments {
         return nowTs;
     }
 
+    /** By how much the time in timestamps is ahead of the wall clock. An offset is large, so agreeing clocks save the request. */
+    public long clockOffsetMs() {
+        return Math.abs(KeyHistory.timeMs(nowTs) - System.currentTimeMillis()) <= CLOCK_ERROR_MS
+                ? 0
+                : history.limits().clockOffsetMs();
+    }
+
     public String position(long timestamp) {
         return HexFormat.of().toHexDigits(timestamp) + "-" + mark;
     }
@@ -75,8 +82,8 @@ public final class Moments {
 
     private long timestampOfTime(long timeMs) throws SQLException {
         KeyHistory.Limits limits = history.limits();
-        long wrongUntilMs = KeyHistory.timeMs(limits.clockWrongUntilTs());
-        long lastMs = KeyHistory.timeMs(nowTs);
+        long wrongUntilMs = limits.wallMs(limits.clockWrongUntilTs());
+        long lastMs = limits.wallMs(nowTs);
         if (limits.clockWrongUntilTs() >= limits.oldestTs() && Math.min(timeMs, lastMs) <= wrongUntilMs) {
             throw new KeySpaceException(
                     FailureKind.NO_HISTORY,
@@ -92,7 +99,7 @@ public final class Moments {
             throw SqlErrorConverter.invalid("The time " + Instant.ofEpochMilli(timeMs) + " is in the future: it is "
                     + Instant.ofEpochMilli(lastMs) + " now. Check the time zone.");
         }
-        return Math.min(nowTs, KeyHistory.lastOf(Math.max(0, timeMs)));
+        return Math.min(nowTs, KeyHistory.lastOf(Math.max(0, timeMs + limits.clockOffsetMs())));
     }
 
     public static boolean isPosition(String text) {

@@ -148,8 +148,8 @@ public final class PastDatabases {
         return new KeySpaceException(
                 FailureKind.NO_HISTORY,
                 "The database " + present.name() + " was created or restored after "
-                        + Instant.ofEpochMilli(KeyHistory.timeMs(timestamp)) + ": the oldest readable moment is "
-                        + Instant.ofEpochMilli(existingMs) + ".");
+                        + Instant.ofEpochMilli(history.limits().wallMs(timestamp)) + ": the oldest readable moment is "
+                        + Instant.ofEpochMilli(history.limits().wallMs(KeyHistory.lastOf(existingMs))) + ".");
     }
 
     private synchronized void leave(PastState state) {

@@ -49,12 +49,14 @@ public final class ChangeQuery implements ChangeScan.Receiver {
     private final SessionLocal session;
     private final FlotillaDatabase database;
     private final Moments moments;
+    private final long clockOffsetMs;
     private final CollectedRows result;
 
     private ChangeQuery(SessionLocal session, FlotillaDatabase database, CollectedRows result) {
         this.session = session;
         this.database = database;
         this.moments = database.moments();
+        this.clockOffsetMs = moments.clockOffsetMs();
         this.result = result;
     }
 
@@ -144,7 +146,7 @@ public final class ChangeQuery implements ChangeScan.Receiver {
             long commitTs, long startTs, Value schema, Value table, Value kind, Value key, Value old, Value next) {
         result.add(new Value[] {
             ValueVarchar.get(moments.position(commitTs)),
-            JSR310Utils.instantToValue(Instant.ofEpochMilli(KeyHistory.timeMs(commitTs))),
+            JSR310Utils.instantToValue(Instant.ofEpochMilli(KeyHistory.timeMs(commitTs) - clockOffsetMs)),
             ValueBigint.get(startTs),
             schema,
             table,

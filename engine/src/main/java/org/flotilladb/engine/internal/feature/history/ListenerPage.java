@@ -53,7 +53,8 @@ public final class ListenerPage implements ChangeScan.Receiver {
 
     /**
      * {@code FLOTILLA_CHANGE_PAGE(from, to, cursor, schema, table, ...)}. The changes are followed by a row of the kind END. It has the
-     * offset at the end of the scan, the position of {@code to}, and as its key the cursor for the next page. If the rights of the user select the tables, the page
+     * offset at the end of the scan, the position of {@code to}, as its transaction the {@linkplain Moments#clockOffsetMs distance} of
+     * timestamps from the clock, and as its key the cursor for the next page. If the rights of the user select the tables, the page
      * begins with a row of the kind RESTRICTED, and one of the kind READABLE for each table.
      *
      * @param from null to find the present offset, without any changes
@@ -86,7 +87,7 @@ public final class ListenerPage implements ChangeScan.Receiver {
                             end.offset().toString(),
                             "END",
                             moments.position(upToTs),
-                            null,
+                            Long.toString(moments.clockOffsetMs()),
                             null,
                             null,
                             end.cursor(),
