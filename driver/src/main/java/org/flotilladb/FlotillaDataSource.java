@@ -167,6 +167,21 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("EPHEMERAL", Boolean.toString(ephemeral));
     }
 
+    /** The directory or {@code s3://} location that keeps the backups, and restores a database that does not exist. */
+    public void setBackups(String place) {
+        set("BACKUPS", place);
+    }
+
+    /** Whether the database only restores from its backups, and writes nothing there. */
+    public void setCopy(boolean isCopy) {
+        set("COPY", Boolean.toString(isCopy));
+    }
+
+    /** Whether the start of the node switches on the setting {@code allow_java} of the cluster. */
+    public void setAllowJava(boolean allows) {
+        set("ALLOW_JAVA", Boolean.toString(allows));
+    }
+
     /** Sets whether the node of a {@code node:} URL runs sessions for clients in other processes. */
     public void setServeSessions(boolean serves) {
         set("SERVE_SESSIONS", Boolean.toString(serves));

@@ -1,14 +1,16 @@
 package org.flotilladb.driver;
 
+import java.io.File;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.Properties;
 import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.slf4j.LoggerFactory;
 
 /**
  * Restores backups into the database of a URL. It opens only the key space, because a connection would create the database. Safe for use by
@@ -37,30 +39,47 @@ public final class DatabaseRestores {
         });
     }
 
+    /** Like {@link #restore}, for a database that goes back to a state of its own backups. */
+    public static String replace(
+            VerifiedBackup backup, String url, Properties properties, int threads, BackupListener listener)
+            throws SQLException {
+        return onTarget(JdbcUrl.parse(url, properties), target -> {
+            backup.replace(target, threads, listener);
+            return target.database();
+        });
+    }
+
     /** Removes what an interrupted restore has written. Returns false if there is no such restore. */
     public static boolean discard(String url, Properties properties) throws SQLException {
         return onTarget(JdbcUrl.parse(url, properties), StoredBackups::discardRestore);
     }
 
-    static boolean fillsNewDatabase(JdbcUrl url) {
-        return !url.text(UrlSetting.RESTORE_FROM).isEmpty() && !url.flag(UrlSetting.IFEXISTS);
+    /** Returns null if the settings name no backups. */
+    static RestoreSource source(Map<UrlSetting, String> settings) throws SQLException {
+        String home = settings.getOrDefault(UrlSetting.BACKUPS, "");
+        String location = home.isEmpty() ? settings.getOrDefault(UrlSetting.RESTORE_FROM, "") : home;
+        if (location.isEmpty()) {
+            return null;
+        }
+        RestoreSource.Mode mode = "TRUE".equals(settings.get(UrlSetting.COPY))
+                ? RestoreSource.Mode.COPY
+                : home.isEmpty() ? RestoreSource.Mode.EITHER : RestoreSource.Mode.HOME;
+        // The slash tells a place from a file.
+        boolean isPlace = !home.isEmpty() || location.endsWith("/") || location.endsWith(File.separator);
+        return new RestoreSource(
+                StoredBackups.absolute(location) + (isPlace ? "/" : ""),
+                mode,
+                "TRUE".equals(settings.get(UrlSetting.RESTORE_REQUIRED)));
     }
 
-    /** Restores a database that does not exist from RESTORE_FROM. Returns a warning if it lacks the data of a backup, otherwise null. */
-    static String fill(JdbcUrl url, KeySpace keySpace, String name, boolean exists) throws SQLException {
-        String source = url.text(UrlSetting.RESTORE_FROM);
-        RestoreTarget target =
-                new RestoreTarget(keySpace, name, ConnectionSecurity.user(url), url.text(UrlSetting.PASSWORD), false);
-        boolean isRequired = url.flag(UrlSetting.RESTORE_REQUIRED);
-        String warning = exists || StoredBackups.restoreIfMissing(source, isRequired, target)
-                ? StoredBackups.checkRestored(source, isRequired, target)
-                : "The database " + name + " is new and empty, because there is no backup in "
-                        + StoredBackups.absolute(source) + ".";
-        if (warning != null) {
-            // A connection pool discards the warnings of its connections.
-            LoggerFactory.getLogger(DatabaseRestores.class).warn("{}", warning);
+    /** Restores the database if it does not exist, and sets its schedule as the URL says. Returns a warning, or null. */
+    static String start(JdbcUrl url, RestoreSource source, KeySpace keySpace, String name) throws SQLException {
+        if (url.flag(UrlSetting.IFEXISTS) && !SqlDatabases.names(keySpace).contains(name)) {
+            return null;
         }
-        return warning;
+        return StoredBackups.start(
+                source,
+                new RestoreTarget(keySpace, name, ConnectionSecurity.user(url), url.text(UrlSetting.PASSWORD), false));
     }
 
     private static <T> T onTarget(JdbcUrl url, Work<T> work) throws SQLException {

@@ -1,6 +1,7 @@
 package org.flotilladb.driver;
 
 import java.sql.SQLException;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /**
@@ -18,7 +19,7 @@ public interface EmbeddedNode extends AutoCloseable {
     KeySpace connect(long startTimeoutMs, long operationTimeoutMs) throws SQLException;
 
     /** Keeps all clients from creating a database, and the node from being ready, until this process has {@link #opened} it. */
-    void expectRestore(String database, String source);
+    void expectRestore(String database, RestoreSource source);
 
     void opened(String database);
 

@@ -14,6 +14,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.proto.tls.CertificateFiles;
 import org.slf4j.LoggerFactory;
 
@@ -97,9 +98,16 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             settings.put(UrlSetting.IFEXISTS, "TRUE");
         }
         UrlSettings.checkForm(settings, kind.form);
-        if ("TRUE".equals(settings.get(UrlSetting.RESTORE_REQUIRED))
-                && settings.getOrDefault(UrlSetting.RESTORE_FROM, "").isEmpty()) {
-            throw malformed(url, "RESTORE_REQUIRED needs RESTORE_FROM with the place of the backups");
+        long places = Stream.of(UrlSetting.BACKUPS, UrlSetting.RESTORE_FROM)
+                .filter(each -> !settings.getOrDefault(each, "").isEmpty())
+                .count();
+        if (places > 1) {
+            throw malformed(url, "BACKUPS also restores the database, so remove RESTORE_FROM");
+        }
+        for (UrlSetting flag : List.of(UrlSetting.RESTORE_REQUIRED, UrlSetting.COPY)) {
+            if (places == 0 && "TRUE".equals(settings.get(flag))) {
+                throw malformed(url, flag.key() + " needs RESTORE_FROM or BACKUPS with the place of the backups");
+            }
         }
         return locate(url, kind, location.substring(kind.form.length()), settings);
     }

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.engine.backup.RestoreSource;
 
 /** The settings of a {@code node:} URL, for the module that starts the node. {@link UrlSetting} defines them. Immutable. */
 public final class NodeConfig {
@@ -31,12 +31,10 @@ public final class NodeConfig {
         return given.getOrDefault(UrlSetting.ADVERTISE, listen());
     }
 
-    /** The database of the URL with its absolute RESTORE_FROM; empty if the URL restores nothing. */
-    public Map<String, String> restores() throws SQLException {
-        String source = text(UrlSetting.RESTORE_FROM);
-        return source.isEmpty() || flag(UrlSetting.IFEXISTS)
-                ? Map.of()
-                : Map.of(text(UrlSetting.DATABASE), StoredBackups.absolute(source));
+    /** The database of the URL with the source of its backups; empty if the URL names none. */
+    public Map<String, RestoreSource> restores() throws SQLException {
+        RestoreSource source = DatabaseRestores.source(given);
+        return source == null ? Map.of() : Map.of(text(UrlSetting.DATABASE), source);
     }
 
     public String text(UrlSetting setting) {

@@ -29,6 +29,7 @@ import org.flotilladb.driver.metrics.MetricSources;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
@@ -81,6 +82,9 @@ final class OpenDatabases {
         private Runnable hideMetrics = () -> {};
         /** Null unless the key space belongs to this database. A node follows the schedules itself. */
         private BackupSchedules backups;
+
+        /** What the last URL with such settings has said about backups, or null. */
+        private RestoreSource source;
 
         private long closeDelaySeconds;
         /** Whether the database closes with its last connection whatever its delay, because the driver was deregistered. */
@@ -200,6 +204,8 @@ final class OpenDatabases {
                         open.opener = null;
                     }
                     session = session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
+                } else {
+                    openingWarning = followBackups(open, url, session);
                 }
                 open.sessions.incrementAndGet();
                 hasSession = true;
@@ -234,6 +240,25 @@ final class OpenDatabases {
                 open.sessions.addAndGet(hasSession ? -1 : 0);
                 released(open);
             }
+        }
+    }
+
+    /** The URL that has opened the database may have lacked BACKUPS, as that of a tool for migrations. Returns a warning, or null. */
+    private static String followBackups(Open open, JdbcUrl url, SqlSession session) throws SQLException {
+        try {
+            RestoreSource source = DatabaseRestores.source(url.settings());
+            if (source == null || source.equals(open.source)) {
+                return null;
+            }
+            if (url.kind() == JdbcUrl.Kind.NODE) {
+                OpenNodes.opened(url);
+            }
+            String warning = DatabaseRestores.start(url, source, keySpace(open.key), open.database.name());
+            open.source = source;
+            return warning;
+        } catch (SQLException | RuntimeException e) {
+            session.close();
+            throw e;
         }
     }
 
@@ -382,8 +407,9 @@ final class OpenDatabases {
             // A key space in memory has only one database.
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
-            openingWarning = DatabaseRestores.fillsNewDatabase(url)
-                    ? DatabaseRestores.fill(url, keySpace, name, names.contains(name))
+            open.source = DatabaseRestores.source(url.settings());
+            openingWarning = open.source != null
+                    ? DatabaseRestores.start(url, open.source, keySpace, name)
                     : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
             SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
             try {
@@ -587,7 +613,7 @@ final class OpenDatabases {
             try (BackupSchedules backups = open.backups) {
                 if (keySpace.isOfThisProcess()) {
                     database.close();
-                    backups.storeChanges();
+                    backups.storeChanges(() -> true);
                 } else {
                     closeInTime(database);
                 }

@@ -200,8 +200,12 @@ final class OpenNodes {
     }
 
     /** Called when the database of a URL exists. */
-    static void opened(JdbcUrl url) {
-        nodeOf(url.path()).ifPresent(node -> node.opened(url.name()));
+    static void opened(JdbcUrl url) throws SQLException {
+        EmbeddedNode node = nodeOf(url.path()).orElse(null);
+        if (node != null) {
+            url.node().restores().forEach(node::expectRestore);
+            node.opened(url.name());
+        }
     }
 
     private static Optional<EmbeddedNode> nodeOf(Path directory) {

@@ -22,16 +22,26 @@ public enum UrlSetting {
     IFEXISTS(Scope.DATABASE, Type.FLAG, "FALSE", "Do not create a missing database"),
     FORBID_CREATION(Scope.PARSER, Type.FLAG, "FALSE", "The same as IFEXISTS"),
     IGNORE_UNKNOWN_SETTINGS(Scope.PARSER, Type.FLAG, "FALSE", "An unknown setting in this URL is no error"),
+    BACKUPS(
+            Scope.RESTORE,
+            Type.TEXT,
+            "",
+            "Directory or `s3://` location that keeps the [backups](backup.md) and all changes, and restores the database if it does not exist"),
+    COPY(
+            Scope.RESTORE,
+            Type.FLAG,
+            "FALSE",
+            "The database is a [copy](backup.md#fill-a-staging-system): it writes nothing to BACKUPS or RESTORE_FROM, and its scheduled statements are paused"),
     RESTORE_FROM(
             Scope.RESTORE,
             Type.TEXT,
             "",
-            "Directory or `s3://` location whose newest [backup](backup.md#restore-at-the-start) fills the database if it does not exist yet"),
+            "Like BACKUPS, but it [only restores](backup.md#restore-at-the-start), and sets no schedule. It may name a file"),
     RESTORE_REQUIRED(
             Scope.RESTORE,
             Type.FLAG,
             "FALSE",
-            "Fail if RESTORE_FROM has no backup, instead of beginning an empty database"),
+            "Fail if BACKUPS or RESTORE_FROM has no backup, instead of beginning an empty database"),
     NODES(
             Scope.EMBEDDED,
             Type.NUMBER,
@@ -122,11 +132,16 @@ public enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
+    ALLOW_JAVA(
+            Scope.NODE,
+            Type.FLAG,
+            "FALSE",
+            "Switch on the setting [`allow_java`](security.md#code-in-the-database) of the cluster at each start, because no restore does"),
     BACKUP_PLACES(
             Scope.NODE,
             Type.TEXT,
             "",
-            "Further [places](backup.md#allowed-places) besides RESTORE_FROM in and below which schedules may write backups, separated by commas"),
+            "Further [places](backup.md#allowed-places) besides BACKUPS and RESTORE_FROM in and below which schedules may write backups, separated by commas"),
     HTTP(
             Scope.NODE,
             Type.TEXT,

@@ -4,6 +4,7 @@ import java.io.File;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The command {@code restore} creates a database from a backup. It also lists and verifies backups. */
 @Command(
         name = "restore",
-        description = "Create a database from a backup. The database must be new or empty.",
+        description = "Create a database from a backup, or take a database back to an earlier second.",
         footer = {"", "The database appears only when it is complete. It has the users and passwords of the backup."})
 public final class RestoreCommand implements Callable<Integer> {
     @Parameters(
@@ -49,9 +50,22 @@ public final class RestoreCommand implements Callable<Integer> {
             paramLabel = "TIME",
             description = {
                 "Use the newest state up to this time: '2027-01-31 09:54:30', or 2027-01-31T09:54:30Z for UTC.",
-                "Also an age such as 10min, and with a log of changes a result of FLOTILLA_POSITION()."
+                "Also an age such as 10min, a result of FLOTILLA_POSITION(), or a run of --list for its newest state."
             })
     private String at;
+
+    @Option(
+            names = "--replace",
+            description =
+                    "Replace the database of the URL, also while it runs. It must keep its backups in SOURCE, and they go on.")
+    private boolean replace;
+
+    @Option(
+            names = "--choose",
+            paramLabel = "RUN|TIME",
+            description =
+                    "Only make this run, or this earlier state, the one that the next start restores. Needs no URL.")
+    private String choose;
 
     @Option(names = "--list", description = "Only list the backups, and the times that their log covers. Needs no URL.")
     private boolean list;
@@ -80,7 +94,10 @@ public final class RestoreCommand implements Callable<Integer> {
         } else {
             String result;
             try (ProgressBar bar = ProgressBar.onStandardError()) {
-                result = restore(bar);
+                result = choose == null
+                        ? restore(bar)
+                        : "The next start without data restores " + StoredBackups.choose(source, choose.strip(), bar)
+                                + ". Other runs may no longer write there.";
             }
             System.out.println(result);
         }
@@ -88,17 +105,23 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private void checkArguments() throws SQLException {
-        if (Stream.of(list, verify, discard).filter(Boolean::booleanValue).count() > 1) {
-            throw new UsageException("--list, --verify and --discard exclude each other");
+        if (Stream.of(list, verify, discard, replace, choose != null)
+                        .filter(Boolean::booleanValue)
+                        .count()
+                > 1) {
+            throw new UsageException("--replace, --choose, --list, --verify and --discard exclude each other");
+        }
+        if (choose != null && at != null) {
+            throw new UsageException("--choose takes the time itself: omit --at");
         }
         if (source.startsWith("jdbc:")) {
             throw new UsageException("the backup comes first: flotilla restore SOURCE URL");
         }
-        if ((list || verify) != (url == null)) {
+        if ((list || verify || choose != null) != (url == null)) {
             throw new UsageException(
                     url == null
                             ? "the URL of the new database is missing, for example jdbc:flotilla:file:restored"
-                            : "--list and --verify restore nothing: omit the URL");
+                            : "--choose, --list and --verify restore nothing: omit the URL");
         }
         if (url != null) {
             // Reports a wrong URL before the verification, which may take long.
@@ -112,7 +135,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private void list() throws SQLException {
         int damaged = 0;
-        Map<String, LogCoverage> logs = StoredBackups.coverage(source);
+        Map<String, List<LogCoverage>> logs = StoredBackups.coverage(source);
         for (String file : StoredBackups.list(source)) {
             String name = new File(file).getName();
             try {
@@ -123,14 +146,14 @@ public final class RestoreCommand implements Callable<Integer> {
                 System.out.println(name + ": " + ErrorFormatter.of(e));
                 damaged++;
             }
-            if (logs.containsKey(file)) {
-                print(logs.get(file));
-            }
+            logs.getOrDefault(file, List.of()).forEach(RestoreCommand::print);
         }
         if (damaged > 0) {
             throw new CliException("not all backups in " + source + " are readable; take a new one with --full");
         }
-        if (logs.values().stream().anyMatch(log -> !log.problem().isEmpty())) {
+        if (logs.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(log -> !log.problem().isEmpty())) {
             throw new CliException(
                     "files of the log in " + source + " are missing; the times after a later backup are not affected");
         }
@@ -138,6 +161,9 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private static void print(LogCoverage log) {
         Instant until = log.until().truncatedTo(ChronoUnit.SECONDS);
+        if (!log.run().isEmpty()) {
+            System.out.println("  " + log.run());
+        }
         if (log.files() > 0) {
             System.out.printf(
                     Locale.ROOT,
@@ -174,7 +200,9 @@ public final class RestoreCommand implements Callable<Integer> {
                 return "Verified " + backup.describe() + ".";
             }
             String target = target(backup.info().database());
-            String name = DatabaseRestores.restore(backup, target, connections.login(), threadCount, bar);
+            String name = replace
+                    ? DatabaseRestores.replace(backup, target, connections.login(), threadCount, bar)
+                    : DatabaseRestores.restore(backup, target, connections.login(), threadCount, bar);
             return "Restored the database " + name + " from " + backup.describe() + ".";
         }
     }

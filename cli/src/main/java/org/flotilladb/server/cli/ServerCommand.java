@@ -3,11 +3,15 @@ package org.flotilladb.server.cli;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.flotilladb.driver.EmbeddedNodeProvider;
+import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.cli.common.CliException;
@@ -99,6 +103,28 @@ final class ServerCommand implements Callable<Integer> {
             description =
                     "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed.")
     private boolean ephemeral;
+
+    @Option(
+            names = "--backups",
+            paramLabel = "[NAME=]PLACE",
+            description =
+                    "Directory or s3:// location that keeps the backups and all changes of a database, by default main, and restores it if it does not exist. Once for each database.")
+    private List<String> backups = List.of();
+
+    @Option(
+            names = "--copy",
+            description = "With --backups: restore, but write nothing there, and pause the scheduled statements.")
+    private boolean copy;
+
+    @Option(
+            names = "--restore-required",
+            description = "With --backups: fail if a place has no backup, instead of beginning an empty database.")
+    private boolean restoreRequired;
+
+    @Option(
+            names = "--allow-java",
+            description = "Switch on the setting allow_java of the cluster, which no restore does.")
+    private boolean allowJava;
 
     @Option(
             names = "--backup-places",
@@ -253,6 +279,8 @@ final class ServerCommand implements Callable<Integer> {
                 .withDiscovery(discovery())
                 .withEphemeral(ephemeral)
                 .withBackupPlaces(backupPlaces)
+                .withRestores(restores())
+                .withJavaAllowed(allowJava)
                 .withHttp(http == null ? "" : http)
                 .withConsole(console)
                 .withLabels(labels)
@@ -271,6 +299,23 @@ final class ServerCommand implements Callable<Integer> {
         } catch (NodeStartException e) {
             throw new UsageException(e.getMessage());
         }
+    }
+
+    private Map<String, RestoreSource> restores() throws SQLException {
+        if (backups.isEmpty() && (copy || restoreRequired)) {
+            throw new UsageException("--copy and --restore-required need --backups with the place of the backups");
+        }
+        Map<String, RestoreSource> sources = new HashMap<>();
+        for (String each : backups) {
+            String[] parts = each.matches("[\\w-]+=.*") ? each.split("=", 2) : new String[] {DatabaseUsers.MAIN, each};
+            RestoreSource.Mode mode = copy ? RestoreSource.Mode.COPY : RestoreSource.Mode.HOME;
+            if (sources.put(parts[0], new RestoreSource(StoredBackups.absolute(parts[1]) + "/", mode, restoreRequired))
+                    != null) {
+                throw new UsageException("--backups names two places for the database " + parts[0]
+                        + ": write NAME=PLACE for the other databases");
+            }
+        }
+        return sources;
     }
 
     private DiscoverySettings discovery() {

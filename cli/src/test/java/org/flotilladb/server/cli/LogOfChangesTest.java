@@ -23,6 +23,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.flotilladb.Changes;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
@@ -162,12 +163,12 @@ class LogOfChangesTest {
                 .subscription("mailer");
         try (Changes.Registration unused = mailer.listen(batch -> batch.forEach(change -> heard.add(change.kind())))) {
             assertEquals(Changes.Kind.RESET, heard.take());
-            awaitStatus("MESSAGE LIKE '%000002-%'");
             run("INSERT INTO t VALUES 3");
             assertEquals(Changes.Kind.INSERT, heard.take());
         }
         replaceBy(url("third") + ";RESTORE_FROM=" + backups);
         assertEquals("1,2,3", run(IDS));
+        assertEquals(1, files(".backup").size());
     }
 
     @Test
@@ -308,5 +309,64 @@ class LogOfChangesTest {
         run("INSERT INTO t VALUES 2");
         replaceBy(url("second") + ";RESTORE_FROM=" + backups);
         assertEquals("1", run(IDS));
+    }
+
+    @Test
+    void oneSettingKeepsTheDataAndTheSettingsWhileCopiesComeAndGo() throws Exception {
+        backups = folder.resolve("shop.example");
+        String setting = ";BACKUPS=" + backups;
+        replaceBy(url("second"));
+        // A later connection may bring the setting.
+        DriverManager.getConnection(url("second") + setting).close();
+        run(
+                "CREATE TABLE t AS SELECT 5 id; CALL FLOTILLA_SET_PLACEMENT('retention_ms', 7200000); CALL FLOTILLA_SET_PLACEMENT('allow_java', 'true')");
+        replaceBy(url("staging") + setting + ";COPY=TRUE");
+        run("UPDATE t SET id = 6");
+        assertEquals("", run("SELECT STATE FROM FLOTILLA_BACKUP_STATUS()"));
+        assertContains(
+                "COPY=TRUE",
+                assertThrows(SQLException.class, () -> DriverManager.getConnection(url("third") + "2" + setting))
+                        .getMessage());
+        replaceBy(url("third") + setting + ";RESTORE_REQUIRED=TRUE");
+        assertEquals("5", run(IDS));
+        assertEquals(
+                "false\n7200000",
+                run(
+                        "SELECT SETTING_VALUE FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME IN ('allow_java', 'retention_ms') ORDER BY SETTING_NAME"));
+        assertContains("keeping 8, and its changes every 10 s", run("SELECT SCHEDULE FROM FLOTILLA_BACKUP_STATUS()"));
+    }
+
+    @Test
+    void runningDatabaseGoesBackAndKeepsItsAbandonedCommits() throws Exception {
+        String address = ReservedPorts.address();
+        String node = "jdbc:flotilla:node:" + folder.resolve("node") + ";DATABASE=shop;EPHEMERAL=TRUE;LISTEN=" + address
+                + ";BACKUPS=" + backups;
+        String good = run("CALL FLOTILLA_POSITION()");
+        shop.close();
+        String abandoned;
+        try (FlotillaDataSource instance = new FlotillaDataSource(node, "", "")) {
+            shop = instance.getConnection();
+            run("UPDATE t SET id = 9");
+            assertContains("add --replace", restore(address, "--at", good));
+            run("INSERT INTO t VALUES 10");
+            abandoned = run("CALL FLOTILLA_POSITION()");
+            assertContains("0 Restored", restore(address, "--at", good, "--replace"));
+            assertEquals(
+                    "08003",
+                    assertThrows(SQLException.class, () -> run("INSERT INTO t VALUES 11"))
+                            .getSQLState());
+            replaceBy(node);
+            run("INSERT INTO t VALUES 2");
+            shop.close();
+        }
+        assertContains("does not keep its backups in", restore(url("first"), "--replace"));
+        replaceBy(url("second") + ";BACKUPS=" + backups);
+        assertEquals("1,2", run(IDS));
+        shop.close();
+        assertContains("0 The next start", restore("--choose", abandoned));
+        assertContains("from a state of run", restore("--list"));
+        replaceBy(url("third") + ";COPY=TRUE;BACKUPS=" + backups);
+        assertEquals("9,10", run(IDS));
+        assertEquals(1, files(".backup").size());
     }
 }

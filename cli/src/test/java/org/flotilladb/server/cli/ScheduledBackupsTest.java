@@ -43,6 +43,8 @@ class ScheduledBackupsTest {
     @TempDir
     private Path folder;
 
+    private String logInterval = "";
+
     @AfterEach
     void close() throws SQLException {
         System.clearProperty(PASSPHRASE);
@@ -60,7 +62,9 @@ class ScheduledBackupsTest {
     }
 
     private void scheduleAndAwait(Connection connection) throws SQLException {
-        value(connection, "CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 2)");
+        value(
+                connection,
+                "CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 2" + logInterval + ")");
         String state;
         while ((state = value(connection, "SELECT STATE FROM FLOTILLA_BACKUP_STATUS()")).equals("NONE")) {
             LockSupport.parkNanos(20_000_000L);
@@ -185,6 +189,8 @@ class ScheduledBackupsTest {
     @ValueSource(ints = {1, 3})
     @Tag("heavy")
     void lastBackupHasEachAcknowledgedCommit(int endingAtOnce) throws Exception {
+        // One case ends with a backup, and one with the end mark of a log.
+        logInterval = endingAtOnce == 1 ? "" : ", '30s'";
         List<String> addresses =
                 Stream.generate(ReservedPorts::address).limit(3).toList();
         for (Connection connection : startInstances("old", addresses, ";EPHEMERAL=TRUE")) {

@@ -217,7 +217,21 @@ final class RegionClusterAdmin implements ClusterAdmin {
                 return;
             }
         }
+        setPlacement(name, value);
+    }
+
+    @Override
+    public void setPlacement(String name, String value) {
+        scope.requireAll();
         BlockingCalls.await(client.set(PlacementSettingNames.parse(name, value)));
+    }
+
+    @Override
+    public SortedMap<String, String> chosenPlacement() {
+        ListStoresResponse all = BlockingCalls.await(client.stores());
+        SortedMap<String, String> settings = PlacementSettingNames.toMap(all.getSettings());
+        settings.keySet().retainAll(all.getChosenSettingsList());
+        return settings;
     }
 
     @Override

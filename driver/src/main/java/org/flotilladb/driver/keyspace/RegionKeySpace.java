@@ -207,6 +207,11 @@ public final class RegionKeySpace implements KeySpace {
     }
 
     @Override
+    public boolean allowsBackupRuns() {
+        return client.placement().clusterVersion() >= ClusterVersion.BACKUP_RUNS;
+    }
+
+    @Override
     public boolean isInMemory() {
         return location == Location.MEMORY;
     }

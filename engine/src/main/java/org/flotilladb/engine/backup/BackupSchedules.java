@@ -1,6 +1,7 @@
 package org.flotilladb.engine.backup;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** A thread that takes the scheduled backups of all databases in a key space. Thread-safe. */
 public interface BackupSchedules extends AutoCloseable {
@@ -11,8 +12,12 @@ public interface BackupSchedules extends AutoCloseable {
     /** Returns why this process does not see the backup that another one has written at this time, or an empty text. */
     String checkPlace(long database, long backupMs);
 
-    /** Stores the changes that the logs still lack, and waits 20 seconds at most. For a process that closes a key space of its own. */
-    void storeChanges();
+    /**
+     * Stores the changes that the logs still lack, and waits 20 seconds at most.
+     *
+     * @param isLast whether no other process will go on
+     */
+    void storeChanges(BooleanSupplier isLast);
 
     /** Writes what {@link #takeLast} needs. Returns false if no database has a schedule. */
     boolean prepareLast();
@@ -21,7 +26,7 @@ public interface BackupSchedules extends AutoCloseable {
     record LastFailure(String message, boolean mayPass) {}
 
     /**
-     * Takes a backup of each database with a schedule, without writing a key. It also works after {@link #close}.
+     * Ends the log of each database with a schedule, or else takes a backup, without writing a key. It also works after {@link #close}.
      *
      * @param acceptsVanished whether to create a place again that has vanished. That is better than no backup, if no other node sees the place
      */

@@ -20,4 +20,7 @@ public interface VerifiedBackup extends AutoCloseable {
      * @param threads the number of concurrent transactions
      */
     void restore(RestoreTarget target, int threads, BackupListener listener) throws SQLException;
+
+    /** Like {@link #restore}, but also replaces a database with data that keeps its backups in the same place. Its schedule goes on. */
+    void replace(RestoreTarget target, int threads, BackupListener listener) throws SQLException;
 }

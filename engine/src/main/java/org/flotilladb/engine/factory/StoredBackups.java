@@ -1,29 +1,35 @@
 package org.flotilladb.engine.factory;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.LogCoverage;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.BackupClock;
 import org.flotilladb.engine.internal.feature.backup.BackupErrors;
 import org.flotilladb.engine.internal.feature.backup.BackupPaths;
 import org.flotilladb.engine.internal.feature.backup.BackupRestore;
 import org.flotilladb.engine.internal.feature.backup.BackupScheduler;
-import org.flotilladb.engine.internal.feature.backup.FirstRestore;
+import org.flotilladb.engine.internal.feature.backup.DatabaseIdentity;
 import org.flotilladb.engine.internal.feature.backup.StagedDatabase;
+import org.flotilladb.engine.internal.feature.backup.StartedDatabase;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
-import org.flotilladb.engine.internal.feature.backup.file.StoredLog;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
+import org.flotilladb.engine.internal.feature.backup.file.Timeline;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
 
@@ -34,7 +40,7 @@ public final class StoredBackups {
     /** Returns the backups of a directory, the oldest first; or the given file. */
     public static List<String> list(String source) throws SQLException {
         BackupLocation location = BackupPaths.locate(source);
-        return BackupErrors.converted(location, () -> BackupDirectory.select(location, null)).stream()
+        return BackupErrors.converted(location, () -> BackupDirectory.select(location)).stream()
                 .map(PlacedFile::toString)
                 .toList();
     }
@@ -50,12 +56,12 @@ public final class StoredBackups {
                 file, () -> BackupFile.read(BackupPaths.locate(file).file()).info());
     }
 
-    /** Returns what the log has after each readable backup of a directory, by the location of the backup. Empty if there is no log. */
-    public static Map<String, LogCoverage> coverage(String source) throws SQLException {
+    /** Returns what the log has after each readable backup of a directory, by the location of the backup. */
+    public static Map<String, List<LogCoverage>> coverage(String source) throws SQLException {
         BackupLocation location = BackupPaths.locate(source);
         return location.isFile()
                 ? Map.of()
-                : BackupErrors.converted(location, () -> new StoredLog(location.place()).coverage());
+                : BackupErrors.converted(location, () -> new Timeline(new RunHistory(location.place())).coverage());
     }
 
     /**
@@ -67,12 +73,39 @@ public final class StoredBackups {
     public static VerifiedBackup verify(String source, Instant notAfter, BackupListener listener) throws SQLException {
         BackupLocation location = BackupPaths.locate(source);
         return BackupErrors.converted(
-                location, () -> BackupRestore.verify(RestorePoint.at(location, notAfter), listener));
+                location,
+                () -> BackupRestore.verify(
+                        RestorePoint.at(location, notAfter, System.currentTimeMillis()), BackupClock.SYSTEM, listener));
     }
 
-    /** Whether a text has the form of a result of {@code FLOTILLA_POSITION()}. */
+    /** Whether a text has the form of a result of {@code FLOTILLA_POSITION()}, or of a run, which stands for its end. */
     public static boolean isPosition(String text) {
-        return Moments.isPosition(text);
+        return Moments.isPosition(text) || isRun(text);
+    }
+
+    private static boolean isRun(String text) {
+        return text.matches("[89a-f][0-9a-f]{15}");
+    }
+
+    private static RestorePoint atPosition(BackupLocation location, String text) throws IOException {
+        RunHistory history = new RunHistory(location.place());
+        return isRun(text)
+                ? RestorePoint.endOf(history, HexFormat.fromHexDigitsToLong(text))
+                : new Timeline(history).at(text);
+    }
+
+    /** Makes a run of a place, or its state at a time or position, the one that the next start restores. Returns its description. */
+    public static String choose(String place, String moment, BackupListener listener) throws SQLException {
+        BackupLocation location = BackupLocation.of(BackupPaths.place(place));
+        return BackupErrors.converted(location, () -> {
+            long nowMs = System.currentTimeMillis();
+            RestorePoint point =
+                    isPosition(moment) ? atPosition(location, moment) : RestorePoint.at(location, time(moment), nowMs);
+            try (VerifiedBackup verified = BackupRestore.verify(point, BackupClock.SYSTEM, listener)) {
+                point.choose(isRun(moment) ? point.run() : DatabaseIdentity.draw(), System.currentTimeMillis());
+                return verified.describe();
+            }
+        });
     }
 
     /** Reads a time, by default in the zone of this process, or an age. */
@@ -85,23 +118,16 @@ public final class StoredBackups {
             throws SQLException {
         BackupLocation location = BackupPaths.locate(source);
         return BackupErrors.converted(
-                location, () -> BackupRestore.verify(RestorePoint.atPosition(location, position), listener));
+                location, () -> BackupRestore.verify(atPosition(location, position), BackupClock.SYSTEM, listener));
     }
 
     /**
-     * Restores the newest backup unless the database exists. Waits while another process does so.
+     * Restores the newest state unless the database exists, or waits while another process does so. Then sets or ends its schedule.
      *
-     * @param isRequired whether to fail if the place is unused
-     * @return false if the database was created empty, because the place is unused
+     * @return a warning, which is also logged; or null
      */
-    public static boolean restoreIfMissing(String source, boolean isRequired, RestoreTarget target)
-            throws SQLException {
-        return new FirstRestore(source, isRequired, target, System::nanoTime).run();
-    }
-
-    /** Returns a warning if an existing database has missed its restore, or null. Throws instead if the restore is required. */
-    public static String checkRestored(String source, boolean isRequired, RestoreTarget target) throws SQLException {
-        return new FirstRestore(source, isRequired, target, System::nanoTime).checkNotMissed();
+    public static String start(RestoreSource source, RestoreTarget target) throws SQLException {
+        return StartedDatabase.start(source, target, BackupClock.SYSTEM);
     }
 
     /** The key that a connection inserts to create a database. A restore writes it without an insert. */
@@ -111,7 +137,7 @@ public final class StoredBackups {
 
     /** Starts to take the scheduled backups. */
     public static BackupSchedules followSchedules(ScheduleHost host) {
-        return new BackupScheduler(host, System::currentTimeMillis, System::nanoTime).start();
+        return new BackupScheduler(host, BackupClock.SYSTEM).start();
     }
 
     /** Removes the keys of a restore that has not finished. Returns false if there is none. */

@@ -64,6 +64,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
             new Function("FLOTILLA_IN_BATCHES", BatchFunctions.class, "inBatches"),
             new Function("FLOTILLA_SCHEDULE", BatchFunctions.class, "schedule"),
+            new Function("FLOTILLA_RESUME_SCHEDULES", BatchFunctions.class, "resume"),
             new Function("FLOTILLA_UNSCHEDULE", BatchFunctions.class, "unschedule"),
             new Function("FLOTILLA_POSITION", PastFunctions.class, "position"),
             new Function("FLOTILLA_AS_OF", PastFunctions.class, "asOf"),

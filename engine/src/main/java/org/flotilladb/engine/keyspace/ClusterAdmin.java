@@ -37,6 +37,12 @@ public interface ClusterAdmin {
     /** Changes one setting. */
     void set(String name, String value);
 
+    /** The settings of the Placement Driver that were given a value. None of them grants a right. */
+    SortedMap<String, String> chosenPlacement();
+
+    /** Like {@link #set}, but refuses all settings that are not those of the Placement Driver. */
+    void setPlacement(String name, String value);
+
     /** Makes the peer on that Store the leader. Returns the id of the operator, or 0 if the peer already leads. */
     long transferLeader(long regionId, long toStoreId);
 

@@ -43,6 +43,11 @@ public interface KeySpace extends AutoCloseable {
         return true;
     }
 
+    /** Whether all nodes know the runs in a place of backups. Each of them may have to continue a schedule. */
+    default boolean allowsBackupRuns() {
+        return true;
+    }
+
     /** The absolute path of a {@code file:} database; empty for all others. */
     default String directory() {
         return "";

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /**
@@ -49,6 +50,9 @@ public final class MemoryCluster {
     private final TreeSet<byte[]> splits = new TreeSet<>(Arrays::compareUnsigned);
     private volatile long now = 1;
     private volatile long locksLostAt;
+    /** 0 for a cluster without a history. */
+    volatile long origin;
+
     volatile boolean isProtected;
     volatile boolean allowsRowLayouts = true;
     volatile Runnable commitListener = () -> {};
@@ -87,6 +91,26 @@ public final class MemoryCluster {
     public MemoryCluster protect() {
         isProtected = true;
         return this;
+    }
+
+    /** Lets processes read the changes. */
+    public MemoryCluster withHistory(long nonZeroOrigin) {
+        origin = nonZeroOrigin;
+        return this;
+    }
+
+    /** Like a snapshot of all volumes. */
+    public synchronized MemoryCluster copy() {
+        MemoryCluster copy = new MemoryCluster().withHistory(origin);
+        copy.data.putAll(data);
+        copy.now = now;
+        return copy;
+    }
+
+    /** Returns a fresh timestamp, whose time has advanced by a duration and is at least that of the wall clock. */
+    public synchronized long advance(long passedMs, long wallMs) {
+        now = Math.max(now + 1, Math.max(KeyHistory.timeMs(now) + passedMs, wallMs) << KeyHistory.COUNTER_BITS);
+        return now;
     }
 
     /** With false, the cluster acts as if it had a node of a release without layouts. */

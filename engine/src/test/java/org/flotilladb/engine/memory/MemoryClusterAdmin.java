@@ -177,4 +177,14 @@ final class MemoryClusterAdmin implements ClusterAdmin {
     public String toString() {
         return "a cluster of the Stores " + Arrays.toString(STORES);
     }
+
+    @Override
+    public SortedMap<String, String> chosenPlacement() {
+        return new TreeMap<>();
+    }
+
+    @Override
+    public void setPlacement(String name, String value) {
+        set(name, value);
+    }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
@@ -130,6 +131,11 @@ public final class MemoryKeySpace implements KeySpace {
     @Override
     public List<NodeCounter> status() {
         return List.of(new NodeCounter("memory:1", "commits", Long.toString(cluster.commits())));
+    }
+
+    @Override
+    public KeyHistory history() {
+        return cluster.origin == 0 ? KeySpace.super.history() : new MemoryHistory(cluster);
     }
 
     @Override

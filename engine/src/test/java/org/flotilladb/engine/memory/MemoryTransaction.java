@@ -91,6 +91,11 @@ final class MemoryTransaction extends PlainTransaction {
         time();
     }
 
+    @Override
+    public long startTs() {
+        return Math.max(0, time);
+    }
+
     private long time() {
         check();
         if (time < 0) {

@@ -14,6 +14,7 @@ import org.flotilladb.driver.EmbeddedNode;
 import org.flotilladb.driver.NodeConfig;
 import org.flotilladb.driver.UrlSetting;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
@@ -58,6 +59,7 @@ final class ApplicationNode implements EmbeddedNode {
                 .withEphemeral(config.flag(UrlSetting.EPHEMERAL))
                 .withBackupPlaces(config.list(UrlSetting.BACKUP_PLACES))
                 .withRestores(config.restores())
+                .withJavaAllowed(config.flag(UrlSetting.ALLOW_JAVA))
                 .withHttp(config.text(UrlSetting.HTTP))
                 .withConsole(config.flag(UrlSetting.CONSOLE))
                 .withSessions(
@@ -121,11 +123,12 @@ final class ApplicationNode implements EmbeddedNode {
         InliningLimit.request();
         TransactionClient client = clients.connect(addresses(), operationTimeoutMs);
         client.named(ClusterKeySpaces.thisProcess());
+        node.backups().grantAtStart();
         return clients.keySpace(client, this::closed);
     }
 
     @Override
-    public void expectRestore(String database, String source) {
+    public void expectRestore(String database, RestoreSource source) {
         node.backups().expectRestore(database, source);
     }
 

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
@@ -36,7 +37,8 @@ public final class NodeOptions implements Cloneable {
     private boolean console;
     private SessionLimits sessions = SessionLimits.DEFAULT;
     private List<String> backupPlaces = List.of();
-    private Map<String, String> restores = Map.of();
+    private Map<String, RestoreSource> restores = Map.of();
+    private boolean javaAllowed;
 
     private NodeOptions() {}
 
@@ -217,13 +219,22 @@ public final class NodeOptions implements Cloneable {
         return with(copy -> copy.backupPlaces = List.copyOf(absolute));
     }
 
-    /** The sources of the databases that the application will restore if they are missing, by their names. */
-    Map<String, String> restores() {
+    /** The sources of the databases that are restored if they are missing, by their names. */
+    Map<String, RestoreSource> restores() {
         return restores;
     }
 
-    NodeOptions withRestores(Map<String, String> value) {
+    public NodeOptions withRestores(Map<String, RestoreSource> value) {
         return with(copy -> copy.restores = Map.copyOf(value));
+    }
+
+    /** Whether the start switches on the setting allow_java of the cluster. */
+    boolean javaAllowed() {
+        return javaAllowed;
+    }
+
+    public NodeOptions withJavaAllowed(boolean value) {
+        return with(copy -> copy.javaAllowed = value);
     }
 
     private NodeOptions with(Consumer<NodeOptions> change) {

@@ -110,7 +110,8 @@ final class NodeServices {
                 node::nodes));
         NodeKeySpace forBackups = keySpace(timeoutMs);
         forChecks = keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS);
-        backups = parts.keep(new NodeBackups(store, node.transport, forBackups, forChecks, options.backupPlaces()));
+        backups = parts.keep(new NodeBackups(
+                store, node.transport, forBackups, forChecks, options.backupPlaces(), options.javaAllowed()));
         options.restores().forEach(backups::expectRestore);
         removal = parts.keep(new RemovalMonitor(scheduler, store, notice, fatal));
         parts.keep(

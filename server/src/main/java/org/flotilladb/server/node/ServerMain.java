@@ -58,7 +58,9 @@ public final class ServerMain {
     /** Returns null if the node cannot start. The reason was printed. */
     private static ServerNode start(NodeOptions options, NodeLimits limits, StopSignal stopSignal) {
         try {
-            return ServerNode.start(options, limits, stopSignal::fail, System.out::println);
+            ServerNode node = ServerNode.start(options, limits, stopSignal::fail, System.out::println);
+            node.backups().startDatabases(options.restores(), stopSignal::fail);
+            return node;
         } catch (NodeStartException | StorageException e) {
             System.err.println("flotilla server: " + e.getMessage());
             return null;

@@ -235,6 +235,7 @@ public final class ServerNode implements AutoCloseable {
             services.sessions.close();
         }
         services.departure.leave();
+        services.backups.storeChanges();
     }
 
     NodeBackups backups() {

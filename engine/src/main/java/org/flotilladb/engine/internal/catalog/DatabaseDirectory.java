@@ -82,21 +82,36 @@ public final class DatabaseDirectory {
      * @return false if there is no such database
      */
     public boolean drop(String name) {
-        boolean wasInterrupted = removeKeys(name);
+        boolean wasInterrupted = removeKeys(name, () -> {});
         transactions.run(transaction -> {
             byte[] number = transaction.get(CatalogKeys.databaseByName(name));
             if (number != null) {
-                transaction.makesRoom();
-                endCatalog(transaction, StoredNumber.of(number));
-                transaction.delete(CatalogKeys.databaseByName(name));
-                transaction.put(CatalogKeys.droppedDatabase(name), number);
+                retire(transaction, name, StoredNumber.of(number));
             }
             return 0;
         });
-        return removeKeys(name) || wasInterrupted;
+        return removeKeys(name, () -> {}) || wasInterrupted;
     }
 
-    private boolean removeKeys(String name) {
+    /** Returns 0 if there is no such database. */
+    public long number(String name) {
+        return StoredNumber.of(transactions.read(reader -> reader.get(CatalogKeys.databaseByName(name))));
+    }
+
+    /** The first step of {@link #drop}. */
+    public static void retire(KeyTransaction transaction, String name, long database) {
+        transaction.makesRoom();
+        endCatalog(transaction, database);
+        transaction.delete(CatalogKeys.databaseByName(name));
+        transaction.put(CatalogKeys.droppedDatabase(name), StoredNumber.toBytes(database));
+    }
+
+    /**
+     * The second step. Returns false if no database with this name is retired.
+     *
+     * @param afterLastCommit runs while the keys still exist
+     */
+    public boolean removeKeys(String name, Runnable afterLastCommit) {
         byte[] record = CatalogKeys.droppedDatabase(name);
         long database = StoredNumber.of(transactions.read(reader -> reader.get(record)));
         if (database == 0) {
@@ -108,6 +123,7 @@ public final class DatabaseDirectory {
         for (long table : transactions.read(reader -> tables(reader, database))) {
             keySpace.raiseFence(CatalogKeys.tablePrefix(database, table), FENCE_WAIT_MS);
         }
+        afterLastCommit.run();
         keySpace.releaseHolds(CatalogKeys.leases(database));
         transactions.run(transaction -> {
             if (StoredNumber.of(transaction.get(record)) == database) {
@@ -133,7 +149,7 @@ public final class DatabaseDirectory {
     }
 
     /** Removes the keys of a database that has no writers of rows. Only the last version of its catalog remains. */
-    public static void remove(KeyTransaction transaction, long database) {
+    private static void remove(KeyTransaction transaction, long database) {
         List<byte[]> keys = new ArrayList<>();
         for (KeyCursor metadata = scan(transaction, CatalogKeys.metadata(database)); metadata.next(); ) {
             keys.add(metadata.key());

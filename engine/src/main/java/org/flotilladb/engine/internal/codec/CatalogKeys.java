@@ -177,6 +177,16 @@ public final class CatalogKeys {
         return meta(database, 'b').add('l').toBytes();
     }
 
+    /** The key of the settings of the cluster, which a successor of the database gets from its backups. */
+    public static byte[] savedSettings(long database) {
+        return meta(database, 'f').toBytes();
+    }
+
+    /** The key that keeps a copy from running the scheduled statements of its original. */
+    public static byte[] schedulesPaused(long database) {
+        return meta(database, 'h').toBytes();
+    }
+
     /** The key of a statement that runs at intervals. The empty name gives the common prefix. */
     public static byte[] schedule(long database, String name) {
         return meta(database, 'q').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();

@@ -96,6 +96,11 @@ public record JobSchedule(
         return of(reader.get(CatalogKeys.schedule(database, name)));
     }
 
+    /** True in a copy of a database, until an administrator resumes its schedules. */
+    public static boolean arePaused(KeyTransaction reader, long database) {
+        return reader.get(CatalogKeys.schedulesPaused(database)) != null;
+    }
+
     public static long failedCount(KeyTransaction reader, long database) {
         return all(reader, database).stream().filter(JobSchedule::hasFailed).count();
     }

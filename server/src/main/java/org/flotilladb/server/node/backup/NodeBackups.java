@@ -1,6 +1,8 @@
 package org.flotilladb.server.node.backup;
 
+import java.sql.SQLException;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,13 +10,21 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
+import org.flotilladb.engine.factory.ClusterSettings;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageHandler.Responder;
 import org.flotilladb.proto.MessageTransport;
@@ -33,10 +43,16 @@ import org.flotilladb.server.node.monitor.NodeDeparture;
 public final class NodeBackups implements AutoCloseable {
     private static final long MAX_CHECK_NS = TimeUnit.SECONDS.toNanos(30);
 
+    private static final long START_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
+
     private final Store store;
     private final Set<String> places = new ConcurrentSkipListSet<>();
     private final BackupSchedules schedules;
     private final LastBackup last;
+    private final BackupPeers peers;
+    private final Supplier<KeySpace> cluster;
+    private volatile boolean grantsJava;
+    private volatile boolean isClosed;
 
     /** The newest check of each database for another node. Guarded by this. */
     private final Map<Long, PlaceCheck> checks = new HashMap<>();
@@ -53,9 +69,12 @@ public final class NodeBackups implements AutoCloseable {
             MessageTransport transport,
             Supplier<KeySpace> cluster,
             Supplier<KeySpace> forChecks,
-            List<String> allowed) {
+            List<String> allowed,
+            boolean allowsJava) {
         this.store = store;
-        BackupPeers peers = new BackupPeers(transport, forChecks, store);
+        this.cluster = cluster;
+        this.grantsJava = allowsJava;
+        peers = new BackupPeers(transport, forChecks, store);
         places.addAll(allowed);
         schedules = StoredBackups.followSchedules(new NodeHost(store, peers, cluster, places));
         last = new LastBackup(store, peers, schedules);
@@ -97,14 +116,61 @@ public final class NodeBackups implements AutoCloseable {
     }
 
     /** Keeps clients from creating the database, until {@link #opened}. Its schedule may continue at the source. */
-    public void expectRestore(String database, String source) {
-        places.add(source);
+    public void expectRestore(String database, RestoreSource source) {
+        if (source.mode() != RestoreSource.Mode.COPY) {
+            places.add(source.location());
+        }
         store.gate()
                 .forbidInsert(
                         StoredBackups.creationKey(database),
                         "The database " + database
-                                + " waits for its restore (RESTORE_FROM). If this lasts, the log of the application with the node "
+                                + " waits for its restore (BACKUPS or RESTORE_FROM). If this lasts, the log of the node "
                                 + store.address() + " has the cause.");
+    }
+
+    /** Switches allow_java on if the operator has asked for it, once. No restore does that, because others may write to its place. */
+    public void grantAtStart() {
+        if (grantsJava && !ClusterSettings.ALLOW_JAVA.isOn(cluster.get())) {
+            ClusterSettings.ALLOW_JAVA.set(cluster.get(), true);
+        }
+        grantsJava = false;
+    }
+
+    /** Does for a server what the first connection does for an application, as soon as the cluster responds. Does not block. */
+    public void startDatabases(Map<String, RestoreSource> sources, Consumer<String> fatal) {
+        var unused = BackupPeers.onOwnThread(() -> {
+            while (!isClosed && !tryStart(sources, fatal)) {
+                LockSupport.parkNanos(START_RETRY_NS);
+            }
+            return sources;
+        });
+    }
+
+    private boolean tryStart(Map<String, RestoreSource> sources, Consumer<String> fatal) {
+        try {
+            grantAtStart();
+            // Commands with HOST:PORT use the oldest database.
+            for (String name : sources.keySet().stream()
+                    .sorted(Comparator.comparing(each -> each.equals(DatabaseUsers.MAIN) ? "" : each))
+                    .toList()) {
+                StoredBackups.start(sources.get(name), new RestoreTarget(cluster.get(), name, "", "", false));
+                opened(name);
+            }
+        } catch (SQLException | RuntimeException | Error e) {
+            if ((e instanceof SQLException ? e.getCause() : e) instanceof KeySpaceException cause
+                    && cause.kind() != FailureKind.REFUSED) {
+                return false;
+            }
+            fatal.accept(e instanceof SQLException ? e.getMessage() : e.toString());
+        }
+        return true;
+    }
+
+    /** For an orderly end. If this node still has the turn, the cluster may end with it. */
+    public void storeChanges() {
+        if (store.tryTimestamp() >= 0 && !store.gate().isFrozen()) {
+            schedules.storeChanges(() -> peers.find().filter(List::isEmpty).isPresent());
+        }
     }
 
     public void opened(String database) {
@@ -148,6 +214,7 @@ public final class NodeBackups implements AutoCloseable {
 
     @Override
     public void close() {
+        isClosed = true;
         schedules.close();
     }
 }

@@ -149,7 +149,7 @@ public final class NodeDeparture {
                             System.err.println("Flotilla: " + message);
                         },
                         () -> LOG.warn(
-                                "The cluster ends with this node. The last backup of each database with a schedule is stored; other databases end here. Start all nodes with empty directories and RESTORE_FROM, or most of them with these directories"));
+                                "The cluster ends with this node. The last backup of each database with a schedule is stored; other databases end here. Start all nodes with empty directories and BACKUPS or RESTORE_FROM, or most of them with these directories"));
     }
 
     /** True also if a node is only slow: an address that is no longer in use may swallow the request. */

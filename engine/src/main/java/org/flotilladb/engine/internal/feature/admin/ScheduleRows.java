@@ -47,14 +47,15 @@ final class ScheduleRows {
             List<Long> running = database.jobs().unfinished(reader, JobKind.BATCHES).stream()
                     .map(JobRecord::id)
                     .toList();
+            boolean isPaused = JobSchedule.arePaused(reader, database.id());
             return JobSchedule.all(reader, database.id()).stream()
                     .filter(schedule -> user.isAdmin() || schedule.user().equals(user.getName()))
-                    .map(schedule -> row(schedule, names.apply(schedule), running.contains(schedule.job())))
+                    .map(schedule -> row(schedule, names.apply(schedule), running.contains(schedule.job()), isPaused))
                     .iterator();
         });
     }
 
-    private static Value[] row(JobSchedule schedule, ScheduleName name, boolean isRunning) {
+    private static Value[] row(JobSchedule schedule, ScheduleName name, boolean isRunning, boolean isPaused) {
         RunResult last = schedule.last();
         return new Value[] {
             JobRows.text(name.name()),
@@ -62,7 +63,7 @@ final class ScheduleRows {
             JobRows.text(schedule.sql()),
             JobRows.text(schedule.user()),
             JobRows.number(isRunning ? schedule.job() : 0),
-            JobRows.text(schedule.hasFailed() ? "FAILED" : last.job() == 0 ? "NONE" : "DONE"),
+            JobRows.text(isPaused ? "PAUSED" : schedule.hasFailed() ? "FAILED" : last.job() == 0 ? "NONE" : "DONE"),
             JobRows.time(last.endedMs()),
             last.job() == 0 ? ValueNull.INSTANCE : ValueBigint.get(last.rows()),
             JobRows.text(last.error()),

@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.function.LongSupplier;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
@@ -16,7 +15,7 @@ import org.flotilladb.engine.internal.feature.backup.file.DamagedBackupException
 import org.flotilladb.engine.internal.feature.backup.file.Lineage;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.PendingBackup;
-import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.file.Seal;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
@@ -51,10 +50,10 @@ final class BackupJob {
     }
 
     /** Writes a full backup. The caller ends the job, which is null if the key space is frozen. */
-    BackupInfo runScheduled(OwnedJob owned, BackupPlace place, LongSupplier nowMs, int threads) throws SQLException {
+    BackupInfo runScheduled(OwnedJob owned, BackupPlace place, int threads) throws SQLException {
         job = owned;
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
-            return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, nowMs, workers));
+            return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, true, workers));
         }
     }
 
@@ -69,7 +68,7 @@ final class BackupJob {
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
                     job = takeJob(database.jobs().of(user), "to " + path);
-                    return write(path, full, database::contentTimeMs, workers);
+                    return write(path, full, false, workers);
                 });
                 failure = null;
                 return info;
@@ -109,17 +108,21 @@ final class BackupJob {
         }
     }
 
-    private BackupInfo write(BackupLocation target, boolean full, LongSupplier timeMs, WorkerThreads workers)
+    private BackupInfo write(BackupLocation target, boolean full, boolean isScheduled, WorkerThreads workers)
             throws IOException, SQLException {
         Passphrase passphrase = Passphrase.ofProcess();
         PlaceOwnership ownership = database.ownership(job == null);
-        PlaceSurvey before = target.isFile() ? null : ownership.require(target.place());
-        Seal seal = passphrase.sealAfter(before == null ? null : before.newest());
+        RunHistory before = target.isFile() ? null : new RunHistory(target.place());
+        if (before != null) {
+            ownership.require(before, isScheduled);
+        }
+        Seal seal =
+                passphrase.sealAfter(before == null ? null : before.backups().newest());
         Lineage lineage = ownership.next();
         Attempt attempt = parent -> database.content().read(reader -> {
             reader.start();
             BackupFile.Header header = BackupFile.Header.after(
-                    parent, database.name(), timeMs.getAsLong(), reader.startTs(), lineage, seal);
+                    parent, database.name(), database.contentTimeMs(), reader.startTs(), lineage, seal);
             try (PendingBackup pending = new PendingBackup(target, before, header);
                     BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, workers)) {
                 copy(new DatabaseSnapshot(reader, database.id()), writer);
@@ -127,12 +130,19 @@ final class BackupJob {
                     // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
                     job.save(new byte[0]);
                 }
+                if (before != null
+                        && ownership
+                                        .require(new RunHistory(target.place()), isScheduled)
+                                        .identity()
+                                != lineage.identity()) {
+                    throw BackupErrors.refused("The database has begun a new run during this backup: take it again.");
+                }
                 return pending.publish().info();
             }
         });
-        if (!full && before != null && before.last() != null) {
+        if (!full && before != null && before.backups().last() != null) {
             try {
-                return attempt.writeAfter(parent(before.last(), lineage, seal));
+                return attempt.writeAfter(parent(before.backups().last(), lineage, seal));
             } catch (DamagedBackupException e) {
                 listener.note(e.getMessage() + " Therefore this backup is a full one.");
             }

@@ -4,8 +4,10 @@ import static org.flotilladb.engine.internal.feature.backup.PortableKeys.startsW
 
 import java.util.Arrays;
 import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.job.JobRecord;
 
 /** Tells which keys of a database backups and their log leave out. Immutable. */
@@ -16,6 +18,8 @@ final class BackupKeys {
     private final byte[] announcement;
     private final byte[] leases;
     private final byte[] jobs;
+    private final byte[] catalogRows;
+    private final byte[] catalogVersion;
 
     BackupKeys(long database) {
         this.portable = new PortableKeys(database);
@@ -24,6 +28,8 @@ final class BackupKeys {
         this.announcement = CatalogKeys.announcement(database);
         this.leases = CatalogKeys.leases(database);
         this.jobs = CatalogKeys.jobs(database);
+        this.catalogRows = CatalogKeys.catalogRows(database);
+        this.catalogVersion = CatalogKeys.catalogVersion(database);
     }
 
     byte[] portable(byte[] stored) {
@@ -55,5 +61,16 @@ final class BackupKeys {
     boolean isUnrestorableJob(byte[] stored, byte[] value) {
         JobRecord job = startsWith(stored, jobs) ? JobRecord.of(value) : null;
         return job != null && !job.hasEnded() && (job.is(JobKind.BACKUP) || job.is(JobKind.STATISTICS));
+    }
+
+    /** The log of a database that a restore replaces goes on to its last commit, but must not end its catalog. */
+    boolean isLogged(byte[] stored, byte[] value) {
+        return !describesProcess(stored)
+                && !(Arrays.equals(stored, catalogVersion) && StoredNumber.of(value) == DatabaseDirectory.LAST_VERSION);
+    }
+
+    /** False for the records that a database changes by itself. */
+    boolean isOfUser(byte[] stored) {
+        return !CatalogKeys.isMetadata(stored) || startsWith(stored, catalogRows);
     }
 }

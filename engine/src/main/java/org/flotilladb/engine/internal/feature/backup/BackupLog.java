@@ -4,14 +4,12 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.ScheduleHost;
-import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
-import org.flotilladb.engine.keyspace.KeyHistory;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.slf4j.Logger;
@@ -26,26 +24,23 @@ final class BackupLog {
 
     private static final long POLL_MS = 500;
 
-    /** After a long failure each attempt may scan the database. So the pause grows with the failure, up to this limit. */
-    private static final long MAX_RETRY_MS = 300_000;
-
-    private static final int PAUSES_IN_FAILURE = 10;
-
     private final BackupSource source;
     private final ScheduleHost host;
-    private final LongSupplier nowMs;
+
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile boolean isFailing;
 
     /** Remembers its key, which takes long to derive. Null before the first use. */
     private Passphrase passphrase;
 
+    /** The file that this object has recorded last. Only then is it enough to list the files after it. */
+    private String lastName = "";
+
     private record Task(BackupSchedule schedule, LogState state) {}
 
-    BackupLog(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
+    BackupLog(BackupSource source, ScheduleHost host) {
         this.source = source;
         this.host = host;
-        this.nowMs = nowMs;
     }
 
     void start() {
@@ -60,10 +55,11 @@ final class BackupLog {
             for (long pauseMs = 0; !closed.await(pauseMs, TimeUnit.MILLISECONDS); ) {
                 long beganNs = System.nanoTime();
                 try {
-                    pauseMs = (host.hasTurn() ? follow() : POLL_MS)
-                            - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+                    pauseMs = host.hasTurn() ? follow(false) : POLL_MS;
+                    // After a long failure each attempt may scan the database, so it gets the whole pause.
+                    pauseMs -= isFailing ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
                     lastFailure = "";
-                } catch (RuntimeException | OutOfMemoryError e) {
+                } catch (RuntimeException | Error e) {
                     pauseMs = POLL_MS;
                     if (closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
                         lastFailure = e.toString();
@@ -78,30 +74,42 @@ final class BackupLog {
         }
     }
 
-    /** Stores the changes up to now. Returns the time from the beginning of this call to that of the next one. */
-    synchronized long follow() {
-        // The timestamp comes first, so that a database which still exists was not dropped before it.
-        Moments now = new Moments(host.keySpace().history(), source.id());
-        long timeMs = nowMs.getAsLong();
-        Task task = source.transactions().read(this::task);
+    /**
+     * Stores the changes up to now. Returns the time until the next call.
+     *
+     * @param isLast whether to write an end mark, after which this object writes no more
+     */
+    synchronized long follow(boolean isLast) {
+        Task task = closed.getCount() == 0 ? null : source.transactions().read(this::task);
         isFailing = task != null && !task.state.error().isEmpty();
-        if (task == null || task.state.upToTs() >= now.nowTs()) {
+        if (task == null) {
             return POLL_MS;
         }
-        LogState next = attempt(task, now, timeMs);
-        if (!record(task, next) || next == null) {
+        LogState next = attempt(task, isLast);
+        if (!record(task, next)) {
+            // The database may have begun a new run.
+            Task now = source.transactions().read(this::task);
+            return now != null && now.state.identity() != task.state.identity() ? follow(isLast) : POLL_MS;
+        } else if (next == null) {
             return POLL_MS;
         }
         isFailing = !next.error().isEmpty();
-        long intervalMs = 1000 * task.schedule.logSeconds();
+        lastName = isFailing ? "" : next.lastName();
         if (!isFailing) {
             host.keySpace().history().hold(CatalogKeys.backupLogState(source.id()), next.upToTs());
-            return intervalMs;
-        }
-        if (!next.error().equals(task.state.error())) {
+        } else if (isLast || !next.error().equals(task.state.error())) {
             LOG.error("The changes of the database {} are not stored: {}", source.name(), next.error());
         }
-        return Math.max(intervalMs, Math.min(MAX_RETRY_MS, (timeMs - next.savedMs()) / PAUSES_IN_FAILURE));
+        if (isLast) {
+            close();
+        }
+        return 1000 * task.schedule.logSeconds();
+    }
+
+    /** Writes the end mark without writing a key. Returns false if no log runs, or if it cannot continue. */
+    synchronized boolean endFrozen() throws SQLException {
+        Task task = source.transactions().read(this::task);
+        return task != null && BackupErrors.converted(task.schedule.directory(), () -> write(task, true, true)) != null;
     }
 
     /** Null if no log runs. */
@@ -114,31 +122,45 @@ final class BackupLog {
         return schedule == null || !schedule.hasLog() || state == null ? null : new Task(schedule, state);
     }
 
-    /** Returns null if the log cannot continue. */
-    private LogState attempt(Task task, Moments now, long timeMs) {
+    private LogState attempt(Task task, boolean isLast) {
         try {
-            return BackupErrors.converted(task.schedule.directory(), () -> write(task, now, timeMs));
+            return BackupErrors.converted(task.schedule.directory(), () -> write(task, isLast, false));
         } catch (SQLException e) {
-            if (e.getErrorCode() == KeyHistory.NO_HISTORY_CODE) {
-                LOG.warn(
-                        "The log of the database {} has a gap, and begins again with a full backup: {}",
-                        source.name(),
-                        e.getMessage());
-                return null;
-            }
             if (e.getCause() instanceof KeySpaceException cause && cause.kind() != FailureKind.REFUSED) {
                 // An election is no failure of the place.
                 throw cause;
             }
             return task.state.failed(e.getMessage());
+        } catch (RuntimeException | Error e) {
+            return task.state.failed(e.toString());
         }
     }
 
-    private LogState write(Task task, Moments now, long timeMs) throws IOException, SQLException {
+    /** Returns null if the log cannot continue. */
+    private LogState write(Task task, boolean isLast, boolean isFrozen) throws IOException, SQLException {
         passphrase = passphrase == null ? Passphrase.ofProcess() : passphrase;
-        try (LogAppend append =
-                new LogAppend(source, host, passphrase, task.schedule.place(), task.state, now, timeMs)) {
-            return append.run(() -> closed.getCount() == 0);
+        AllowedPlaces.check(host.keySpace(), task.schedule.place(), host::allowedPlaces);
+        boolean continues = !lastName.isEmpty() && lastName.equals(task.state.lastName());
+        RunHistory history = new RunHistory(task.schedule.place(), continues ? lastName : "");
+        if (source.ownership(isFrozen).require(history, true).identity() != task.state.identity()) {
+            return null;
+        }
+        try (LogAppend append = new LogAppend(source, passphrase, history, isLast)) {
+            // A database that still exists was not dropped before the end of the file.
+            if (source.transactions().read(this::task) == null) {
+                return task.state;
+            }
+            long silentMs = continues && !isLast ? BackupSchedule.MAX_SILENCE_MS : 0;
+            return append.run(task.state, silentMs, () -> closed.getCount() == 0);
+        } catch (KeySpaceException e) {
+            if (e.kind() != FailureKind.NO_HISTORY) {
+                throw e;
+            }
+            LOG.warn(
+                    "The log of the database {} has a gap, and begins again with a full backup: {}",
+                    source.name(),
+                    e.getMessage());
+            return null;
         }
     }
 

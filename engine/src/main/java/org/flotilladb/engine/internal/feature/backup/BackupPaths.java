@@ -35,6 +35,10 @@ public final class BackupPaths {
                 return new DirectoryPlace(Path.of(expanded).toAbsolutePath().normalize());
             }
             if (scheme.group(1).equalsIgnoreCase(BUCKET)) {
+                if (ModuleLayer.boot().findModule("java.net.http").isEmpty()) {
+                    throw SqlErrorConverter.invalid(
+                            "Buckets need the module java.net.http: add it to this Java runtime.");
+                }
                 return BucketPlace.of(text.strip());
             }
         } catch (InvalidPathException e) {
@@ -44,6 +48,16 @@ public final class BackupPaths {
         }
         throw SqlErrorConverter.invalid("Backups cannot use " + scheme.group(1)
                 + ": name a path, or s3://BUCKET/PREFIX. AWS_ENDPOINT_URL selects another provider than Amazon.");
+    }
+
+    /** @param location may be empty */
+    static boolean isSame(String location, BackupPlace place) throws IOException {
+        try {
+            return !location.isEmpty() && place(location).isSameAs(place);
+        } catch (SQLException e) {
+            // A location that this process cannot use is not the one that it uses.
+            return false;
+        }
     }
 
     /** @param location as {@link #place} has written it */

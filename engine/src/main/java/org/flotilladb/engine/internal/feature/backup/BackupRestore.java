@@ -8,18 +8,15 @@ import java.util.Map;
 import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.VerifiedBackup;
-import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupChain;
 import org.flotilladb.engine.internal.feature.backup.file.FoldedLog;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
-import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.feature.backup.file.StateReader;
-import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
-import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Used by one thread. */
@@ -32,7 +29,11 @@ public final class BackupRestore implements VerifiedBackup {
     private final FoldedLog log;
     private final CatalogSummary catalog = new CatalogSummary();
 
-    private BackupRestore(RestorePoint point, BackupListener listener) {
+    private final RestoredValues values = new RestoredValues();
+    private final BackupClock clock;
+
+    private BackupRestore(RestorePoint point, BackupClock clock, BackupListener listener) {
+        this.clock = clock;
         this.point = point;
         this.chain = point.chain();
         this.passphrase = info().isEncrypted() || !point.log().isEmpty() ? Passphrase.ofProcess() : Passphrase.NONE;
@@ -40,8 +41,9 @@ public final class BackupRestore implements VerifiedBackup {
     }
 
     /** Reads a backup, the earlier backups that it needs, and the log up to the point. */
-    public static BackupRestore verify(RestorePoint point, BackupListener listener) throws IOException {
-        BackupRestore restore = new BackupRestore(point, listener);
+    public static BackupRestore verify(RestorePoint point, BackupClock clock, BackupListener listener)
+            throws IOException {
+        BackupRestore restore = new BackupRestore(point, clock, listener);
         try {
             restore.read(listener);
         } catch (IOException | RuntimeException e) {
@@ -64,6 +66,7 @@ public final class BackupRestore implements VerifiedBackup {
                 if (PortableKeys.startsWith(keys.key(), catalogRows)) {
                     catalog.add(keys.value());
                 }
+                values.add(keys.key(), keys.value());
             }
         }
     }
@@ -92,60 +95,35 @@ public final class BackupRestore implements VerifiedBackup {
 
     @Override
     public void restore(RestoreTarget target, int threads, BackupListener listener) throws SQLException {
-        restore(target, threads, listener, false);
+        restore(target, threads, listener, null, false);
     }
 
-    /** @param replacesOriginal whether the new database takes the place of the one that was backed up, instead of being a copy */
-    void restore(RestoreTarget target, int threads, BackupListener listener, boolean replacesOriginal)
+    @Override
+    public void replace(RestoreTarget target, int threads, BackupListener listener) throws SQLException {
+        restore(target, threads, listener, null, true);
+    }
+
+    /** @param start null unless the restore is that of a starting database */
+    void restore(RestoreTarget target, int threads, BackupListener listener, RestoreSource start, boolean replaces)
             throws SQLException {
-        RestoredValues values =
-                new RestoredValues(replacesOriginal && info().database().equals(target.database()));
         BackupErrors.converted(chain.newest().path(), () -> {
             checkAdministrator(target);
-            StagedDatabase staged = StagedDatabase.begin(target);
-            boolean continuesHere;
+            Succession succession =
+                    new Succession(point, values, target, start == null ? null : start.mode(), clock, listener);
+            StagedDatabase staged = StagedDatabase.begin(target, replaces ? succession.replaceable() : 0);
             try {
-                load(staged, values, threads, listener);
-                continuesHere = continuesAtSource(values.schedule());
-                staged.publish(
-                        DatabaseIdentity.restoredFrom(chain.newest(), !point.omitsChanges(), target),
-                        values.schedule() == null ? null : ScheduleState.restoredFrom(info(), continuesHere));
+                load(staged, threads, listener);
+                succession.publish(
+                        staged,
+                        start != null && BackupPaths.isSame(start.location(), point.place()),
+                        log.fetchedBytes());
             } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);
                 throw e;
             }
-            if (continuesHere) {
-                takeOverSource(target, staged.number(), listener);
-            } else if (values.schedule() != null) {
-                listener.note(
-                        "The restored database has the schedule of its original, but does not come from the newest backup in "
-                                + values.schedule().directory()
-                                + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
-            }
             return null;
         });
-        values.notes().forEach(listener::note);
         catalog.missingClasses().forEach(missing -> listener.note(missing.message()));
-    }
-
-    private boolean continuesAtSource(BackupSchedule schedule) throws IOException, SQLException {
-        PlacedFile source = chain.newest().path();
-        return schedule != null
-                && !point.omitsChanges()
-                && schedule.place().isSameAs(source.place())
-                && source.equals(PlaceSurvey.of(source.place()).last());
-    }
-
-    /** An original that still runs must stop before its next backup. After a failure, the schedule tries again. */
-    private void takeOverSource(RestoreTarget target, long number, BackupListener listener) {
-        BackupPlace place = chain.newest().path().place();
-        PlaceOwnership ownership =
-                new PlaceOwnership(new AutonomousTransactions(target.keySpace()), number, target.database(), false);
-        try {
-            BackupErrors.converted(place, () -> ownership.require(place));
-        } catch (SQLException e) {
-            listener.note(e.getMessage());
-        }
     }
 
     private void checkAdministrator(RestoreTarget target) {
@@ -156,15 +134,11 @@ public final class BackupRestore implements VerifiedBackup {
         }
     }
 
-    private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener)
-            throws IOException, SQLException {
+    private void load(StagedDatabase staged, int threads, BackupListener listener) throws IOException, SQLException {
         try (StateReader keys = new StateReader(chain, passphrase, log, "Restoring", listener);
                 BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(threads, staged::write)) {
             while (keys.next()) {
-                byte[] value = values.of(keys.key(), keys.value());
-                if (value != null) {
-                    writer.add(Map.entry(keys.key(), value), 1, (long) keys.key().length + value.length);
-                }
+                writer.add(Map.entry(keys.key(), keys.value()), 1, (long) keys.key().length + keys.value().length);
             }
             writer.flush();
         }

@@ -18,6 +18,23 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** Earlier releases ignore it. They would take the location for a local path. */
     private static final int BUCKET_FORMAT = 2;
 
+    /** After this time without changes, the next turn of the log writes an empty file to show that its run lives. */
+    static final long MAX_SILENCE_MS = 2500;
+
+    /** That of the setting BACKUPS. Eight daily backups cover seven days. */
+    static BackupSchedule byDefault(BackupPlace place, long nowMs) {
+        return new BackupSchedule(place.toString(), 86_400, 8, nowMs, 10);
+    }
+
+    BackupSchedule at(BackupPlace place) {
+        return new BackupSchedule(place.toString(), intervalSeconds, keep, sinceMs, logSeconds);
+    }
+
+    /** A run that writes nothing for this time has missed two of its files, and counts as ended. */
+    long patienceMs() {
+        return hasLog() ? 2500 * Math.max(4, logSeconds) : 0;
+    }
+
     byte[] toBytes() {
         RowWriter out = new RowWriter();
         out.number(BackupPaths.isBucket(directory) ? BUCKET_FORMAT : FORMAT);

@@ -11,14 +11,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
-import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.slf4j.Logger;
@@ -35,8 +34,7 @@ public final class BackupScheduler implements BackupSchedules {
     private static final long MAX_STORE_MS = 20_000;
 
     private final ScheduleHost host;
-    private final LongSupplier nowMs;
-    private final LongSupplier nanoTime;
+    private final BackupClock clock;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
 
@@ -47,10 +45,9 @@ public final class BackupScheduler implements BackupSchedules {
     private String lastFailure = "";
     private volatile Thread thread;
 
-    public BackupScheduler(ScheduleHost host, LongSupplier nowMs, LongSupplier nanoTime) {
+    public BackupScheduler(ScheduleHost host, BackupClock clock) {
         this.host = host;
-        this.nowMs = nowMs;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
     }
 
     public BackupScheduler start() {
@@ -74,7 +71,7 @@ public final class BackupScheduler implements BackupSchedules {
         try {
             poll();
             lastFailure = "";
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (RuntimeException | Error e) {
             // Without a schedule, an unavailable cluster is not the concern of this class.
             boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
             if (matters && closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
@@ -105,9 +102,11 @@ public final class BackupScheduler implements BackupSchedules {
         long newest = host.keySpace().catalogEpoch(true);
         if (newest != epoch && closed.getCount() > 0) {
             schedules = readSchedules(databases);
-            databases.forEach((id, database) -> database.runLog(closed.getCount() > 0
-                    && schedules.containsKey(id)
-                    && schedules.get(id).hasLog()));
+            databases.forEach((id, database) -> database.runLog(
+                    closed.getCount() > 0
+                            && schedules.containsKey(id)
+                            && schedules.get(id).hasLog(),
+                    thread != null));
             // A registry without jobs has no thread, so it needs no closing.
             databases.keySet().retainAll(schedules.keySet());
             epoch = newest;
@@ -115,12 +114,16 @@ public final class BackupScheduler implements BackupSchedules {
         return schedules;
     }
 
+    /** Does what the threads of the logs do at each interval. Tests call it instead of {@link #start}. */
+    void pollLogs(boolean isLast) {
+        forEach(refresh(), (database, schedule) -> database.storeChanges(schedule, isLast));
+    }
+
     @Override
-    public void storeChanges() {
+    public void storeChanges(BooleanSupplier isLast) {
         try (WorkerThreads worker = new WorkerThreads("flotilla-backup-log", 1)) {
-            Map<Long, BackupSchedule> current = refresh();
-            if (current.values().stream().anyMatch(BackupSchedule::hasLog)) {
-                CompletableFuture.runAsync(() -> forEach(current, ScheduledDatabase::storeChanges), worker)
+            if (closed.getCount() > 0 && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
+                CompletableFuture.runAsync(() -> pollLogs(isLast.getAsBoolean()), worker)
                         .orTimeout(MAX_STORE_MS, TimeUnit.MILLISECONDS)
                         .join();
             }
@@ -146,9 +149,7 @@ public final class BackupScheduler implements BackupSchedules {
                 known.computeIfAbsent(
                         id,
                         absent -> new ScheduledDatabase(
-                                new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)),
-                                host,
-                                nowMs));
+                                BackupSource.of(keySpace, id, name, clock), host, clock.nanoTime()));
             }
         });
         return found;

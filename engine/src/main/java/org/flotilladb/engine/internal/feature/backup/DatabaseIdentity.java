@@ -12,30 +12,34 @@ import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.Lineage;
+import org.flotilladb.engine.internal.feature.backup.file.RunMark;
 import org.flotilladb.engine.internal.feature.backup.place.DirectoryPlace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
- * What a database knows about its descent and its rights to places. See "Owners" in docs/internals/backup-format.md.
+ * What a database knows about its descent and its rights to places. See "Runs" in docs/internals/backup-format.md.
  *
  * @param predatesIdentities whether an earlier release has created the database, so that backups without a lineage may be its own
  * @param home the directory of a {@code file:} database, or an empty text
- * @param inherited the place from which the database was restored, until it has tried to take it over; or an empty text
+ * @param claim the mark with which the run begins, until the database has tried to write it
  * @param granted the place that an administrator has handed to the database, until it has taken it over; or an empty text
  */
-public record DatabaseIdentity(
-        Lineage lineage, boolean predatesIdentities, String home, String inherited, String granted) {
+public record DatabaseIdentity(Lineage lineage, boolean predatesIdentities, String home, Claim claim, String granted) {
     private static final int FORMAT = 1;
 
-    /** @param hasWholeLog false if the place has later changes, which a successor would discard */
-    static DatabaseIdentity restoredFrom(BackupFile file, boolean hasWholeLog, RestoreTarget target) {
-        boolean inherits = hasWholeLog && file.header().database().equals(target.database());
-        return new DatabaseIdentity(
-                new Lineage(draw(), 0, file.path().name(), file.header().id()),
-                false,
-                target.keySpace().directory(),
-                inherits ? file.path().place().toString() : "",
-                "");
+    /**
+     * @param place empty if there is no claim
+     * @param mark null if commit eea2778a has restored the database
+     * @param replacedRun whose right to write the run takes over. With 0, the run must begin at the very end of the database
+     */
+    record Claim(String place, RunMark mark, long replacedRun) {
+        static final Claim NONE = new Claim("", null, 0);
+    }
+
+    static DatabaseIdentity restoredFrom(BackupFile file, RestoreTarget target) {
+        Lineage lineage =
+                new Lineage(draw(), 0, file.path().name(), file.header().id());
+        return new DatabaseIdentity(lineage, false, target.keySpace().directory(), Claim.NONE, "");
     }
 
     public static boolean isRestored(KeyTransaction reader, long database) {
@@ -45,7 +49,7 @@ public record DatabaseIdentity(
                 .isEmpty();
     }
 
-    private static long draw() {
+    public static long draw() {
         return new SecureRandom().nextLong() | Long.MIN_VALUE;
     }
 
@@ -56,21 +60,25 @@ public record DatabaseIdentity(
     /** Separates a copy of a data directory from its original. */
     DatabaseIdentity ofTwin() {
         return new DatabaseIdentity(
-                new Lineage(draw(), 0, lineage.originName(), lineage.originId()), false, home, "", "");
+                new Lineage(draw(), lineage.serial(), lineage.originName(), lineage.originId()),
+                false,
+                home,
+                Claim.NONE,
+                "");
     }
 
     DatabaseIdentity withNextSerial() {
         Lineage next = new Lineage(id(), lineage.serial() + 1, lineage.originName(), lineage.originId());
-        return new DatabaseIdentity(next, predatesIdentities, home, inherited, granted);
+        return new DatabaseIdentity(next, predatesIdentities, home, claim, granted);
     }
 
-    DatabaseIdentity withRights(String inheritedPlace, String grantedPlace) {
-        return new DatabaseIdentity(lineage, predatesIdentities, home, inheritedPlace, grantedPlace);
+    DatabaseIdentity withRights(Claim nextClaim, String grantedPlace) {
+        return new DatabaseIdentity(lineage, predatesIdentities, home, nextClaim, grantedPlace);
     }
 
     /** Follows a directory that was moved, and notices one that was copied. */
     DatabaseIdentity at(String directory) {
-        DatabaseIdentity moved = new DatabaseIdentity(lineage, predatesIdentities, directory, inherited, granted);
+        DatabaseIdentity moved = new DatabaseIdentity(lineage, predatesIdentities, directory, claim, granted);
         return !home.isEmpty() && !directory.isEmpty() && isHomeBeside(directory) ? moved.ofTwin() : moved;
     }
 
@@ -93,21 +101,29 @@ public record DatabaseIdentity(
         out.number(lineage.originId());
         out.number(predatesIdentities ? 1 : 0);
         out.text(home);
-        out.text(inherited);
+        out.text(claim.place);
         out.text(granted);
+        if (claim.mark != null) {
+            out.text(claim.mark.name());
+            out.number(claim.replacedRun);
+        }
         return out.toBytes();
     }
 
     /** Draws an identity if the database has none yet. */
     static DatabaseIdentity of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
-        return in == null || in.number() != FORMAT
-                ? new DatabaseIdentity(new Lineage(draw(), 0, "", 0), stored == null, "", "", "")
-                : new DatabaseIdentity(
-                        new Lineage(in.number(), in.number(), in.text(), in.number()),
-                        in.number() != 0,
-                        in.text(),
-                        in.text(),
-                        in.text());
+        if (in == null || in.number() != FORMAT) {
+            return new DatabaseIdentity(new Lineage(draw(), 0, "", 0), stored == null, "", Claim.NONE, "");
+        }
+        Lineage lineage = new Lineage(in.number(), in.number(), in.text(), in.number());
+        boolean predatesIdentities = in.number() != 0;
+        String home = in.text();
+        String claimed = in.text();
+        String granted = in.text();
+        Claim claim = in.position() < stored.length
+                ? new Claim(claimed, RunMark.of(in.text()), in.number())
+                : new Claim(claimed, null, 0);
+        return new DatabaseIdentity(lineage, predatesIdentities, home, claim, granted);
     }
 }

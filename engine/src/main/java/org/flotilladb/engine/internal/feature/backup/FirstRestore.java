@@ -3,22 +3,21 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
-import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.DamagedBackupException;
-import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.job.JobRegistry;
@@ -43,82 +42,71 @@ public final class FirstRestore implements BackupListener {
         OTHER
     }
 
+    private final RestoreSource start;
     private final String source;
-    private final boolean isRequired;
     private final byte[] record;
     private final RestoreTarget target;
     private final AutonomousTransactions transactions;
-    private final LongSupplier nanoTime;
-    private final Lease lease;
-    private long renewedNs;
+    private final BackupClock clock;
 
-    /**
-     * @param source a place, or the file of a backup
-     * @param isRequired whether an unused place is an error
-     */
-    public FirstRestore(String source, boolean isRequired, RestoreTarget target, LongSupplier nanoTime) {
-        this.source = source;
-        this.isRequired = isRequired;
+    /** Guarded by this. */
+    private final Lease lease;
+
+    private volatile boolean hasLostTurn;
+
+    public FirstRestore(RestoreSource start, RestoreTarget target, BackupClock clock) {
+        this.start = start;
+        this.source = start.location();
         this.record = CatalogKeys.restore(target.database());
         this.target = target;
         this.transactions = new AutonomousTransactions(target.keySpace());
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.lease = new Lease(
                 CatalogKeys.restoreLease(target.database()),
                 ThreadLocalRandom.current().nextLong(),
                 JobRegistry.LEASE_NS,
-                nanoTime);
+                clock.nanoTime());
     }
 
     /** Returns when the database exists. Returns false if this call has created it empty, because the place is unused. */
     public boolean run() throws SQLException {
         for (int attempt = 1; BackupErrors.converted(source, this::awaitTurn) == Turn.OWN; attempt++) {
-            try {
+            CountDownLatch ended = new CountDownLatch(1);
+            try (WorkerThreads renewer = new WorkerThreads("flotilla-restore-lease", 1)) {
+                hasLostTurn = false;
+                renewer.execute(() -> renewUntil(ended));
                 return restoreNewest();
             } catch (SQLException e) {
                 // After a long pause of this process, another one has replaced its restore.
-                if (attempt == MAX_ATTEMPTS || BackupErrors.converted(source, this::claim) == Turn.OWN) {
+                if (attempt == MAX_ATTEMPTS
+                        || (!(e instanceof Succession.OutdatedException)
+                                && BackupErrors.converted(source, this::claim) == Turn.OWN)) {
                     throw e;
                 }
             } finally {
+                ended.countDown();
                 release();
             }
         }
         return true;
     }
 
-    /**
-     * For a database that exists: a client may have created it before any node knew of its restore.
-     *
-     * @return a warning if the database began empty and has taken no backup, although the source has one; otherwise null
-     */
-    public String checkNotMissed() throws SQLException {
-        DatabaseIdentity identity = BackupErrors.converted(
-                source,
-                () -> transactions.read(reader -> DatabaseIdentity.of(reader.get(CatalogKeys.identity(
-                        StoredNumber.of(reader.get(CatalogKeys.databaseByName(target.database()))))))));
-        if (identity.predatesIdentities()
-                || identity.lineage().serial() > 0
-                || !identity.lineage().originName().isEmpty()) {
-            return null;
-        }
+    /** One request to a bucket, or the derivation of a key, may take longer than the lease. */
+    private void renewUntil(CountDownLatch ended) {
         try {
-            return BackupErrors.converted(source, () -> {
-                BackupLocation location = BackupPaths.locate(source);
-                BackupFile newest = location.isFile()
-                        ? BackupFile.read(location.file())
-                        : PlaceSurvey.of(location.place()).newest();
-                if (newest == null || newest.header().lineage().identity() == identity.id()) {
-                    return null;
-                }
-                throw notCreated("it exists, but began empty and lacks the data of " + newest.path()
-                        + ". Drop it or remove its directory, and connect again. To keep it, remove RESTORE_FROM.");
-            });
-        } catch (SQLException e) {
-            if (isRequired) {
-                throw e;
+            while (!ended.await(RENEW_NS, TimeUnit.NANOSECONDS)) {
+                renew(ended);
             }
-            return e.getMessage();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void renew(CountDownLatch ended) {
+        try {
+            hasLostTurn = ended.getCount() > 0 && claim() != Turn.OWN;
+        } catch (KeySpaceException e) {
+            // The restore meets the same failure if it lasts.
         }
     }
 
@@ -129,17 +117,12 @@ public final class FirstRestore implements BackupListener {
             LOG.info("Waiting for another process, which restores the database {}", target.database());
         }
         for (; turn == Turn.OTHER; turn = claim()) {
-            LockSupport.parkNanos(POLL_NS);
-            if (Thread.currentThread().isInterrupted()) {
-                throw new KeySpaceException(
-                        FailureKind.CANCELLED, "The wait for the restore of the database was interrupted.");
-            }
+            clock.pause(POLL_NS);
         }
         return turn;
     }
 
-    private Turn claim() {
-        renewedNs = nanoTime.getAsLong();
+    private synchronized Turn claim() {
         Turn[] turn = new Turn[1];
         StagedDatabase.commit(target, transaction -> {
             boolean exists = transaction.get(CatalogKeys.databaseByName(target.database())) != null;
@@ -159,7 +142,7 @@ public final class FirstRestore implements BackupListener {
             return false;
         }
         try (backup) {
-            backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, true);
+            backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, start, false);
         }
         LOG.warn("Restored the new database {} from {}", target.database(), backup.describe());
         return true;
@@ -170,7 +153,7 @@ public final class FirstRestore implements BackupListener {
         BackupLocation location = BackupPaths.locate(source);
         if (location.isFile()) {
             try {
-                return BackupRestore.verify(RestorePoint.at(location, null), this);
+                return BackupRestore.verify(RestorePoint.at(location, null, 0), clock, this);
             } catch (NoSuchFileException e) {
                 throw notCreated("the file " + location
                         + " does not exist. Correct RESTORE_FROM, or end it with / if it names a new directory.");
@@ -178,25 +161,27 @@ public final class FirstRestore implements BackupListener {
         }
         if (!BackupDirectory.members(location.place()).isEmpty()) {
             try {
-                return BackupRestore.verify(RestorePoint.at(location, null), this);
+                RestorePoint newest = RestorePoint.at(location, null, 0);
+                if (!newest.note().isEmpty() && HistoryRule.MOVED_PLACE_IS_REFUSED.holds()) {
+                    throw BackupErrors.refused(
+                            newest.note() + " Start with that place. To go on without them: ./flotilla restore "
+                                    + location + " --choose " + Long.toHexString(newest.run()));
+                }
+                return BackupRestore.verify(newest, clock, this);
             } catch (DamagedBackupException e) {
                 throw BackupErrors.damaged(
-                        e,
-                        e.isOfLog()
-                                ? "To start without the later commits, move this file and the later ones of the log out of "
-                                        + location + "."
-                                : "To start from an earlier backup, move the newest file out of " + location + ".");
+                        e, "To start from an earlier state: ./flotilla restore " + location + " --choose TIME");
             }
         }
         if (!BackupDirectory.isUnused(location.place())) {
             throw notCreated(
                     location + " has no complete backup with a number, but is not empty ("
                             + location.place().list().stream().sorted().limit(3).collect(Collectors.joining(", "))
-                            + "). If one of these is a backup or has the backups, add it to RESTORE_FROM. A new database needs an empty place.");
+                            + "). If one of these is a backup or has the backups, add its name to the setting. A new database needs an empty place.");
         }
-        if (isRequired) {
+        if (start.isRequired()) {
             throw notCreated("there is no backup in " + location
-                    + ". Check RESTORE_FROM and its volume. For a new database, start without RESTORE_REQUIRED.");
+                    + ". Check the place and its volume. For a new database, start without RESTORE_REQUIRED.");
         }
         return null;
     }
@@ -206,7 +191,7 @@ public final class FirstRestore implements BackupListener {
     }
 
     /** A connection cannot do this, because the nodes reject its insert of the name. */
-    private long createEmpty() {
+    private synchronized long createEmpty() {
         byte[] name = CatalogKeys.databaseByName(target.database());
         return StagedDatabase.commit(target, transaction -> {
             if (transaction.get(name) == null) {
@@ -221,7 +206,7 @@ public final class FirstRestore implements BackupListener {
         });
     }
 
-    private void release() {
+    private synchronized void release() {
         try {
             transactions.run(transaction -> {
                 if (lease.acquire(transaction) && StoredNumber.of(transaction.get(record)) == 0) {
@@ -237,7 +222,7 @@ public final class FirstRestore implements BackupListener {
 
     @Override
     public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {
-        if (nanoTime.getAsLong() - renewedNs >= RENEW_NS && claim() != Turn.OWN) {
+        if (hasLostTurn) {
             throw BackupErrors.refused("Another process has taken over the restore of " + target.database() + ".");
         }
     }

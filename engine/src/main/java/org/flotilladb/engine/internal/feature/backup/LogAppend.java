@@ -3,154 +3,194 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.BackupSeries;
 import org.flotilladb.engine.internal.feature.backup.file.EntryWriter;
 import org.flotilladb.engine.internal.feature.backup.file.Lineage;
 import org.flotilladb.engine.internal.feature.backup.file.LogFile;
+import org.flotilladb.engine.internal.feature.backup.file.LogFile.Content;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
-import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.file.Seal;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
-import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
 import org.flotilladb.engine.keyspace.KeyHistory;
+import org.flotilladb.engine.keyspace.KeyHistory.KeyVersion;
+import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Writes the next file of a log. The versions arrive in key order, so a file of any size needs no sorting. Used by one thread. */
 final class LogAppend implements Closeable {
-    /** Without changes, an empty file shows this often that the log has covered the time. */
-    private static final long MAX_SILENCE_MS = 60_000;
+    private static final int MAX_HELD_BYTES = 1 << 20;
 
     private final BackupSource source;
-    private final ScheduleHost host;
-    private final Passphrase passphrase;
-    private final BackupPlace place;
-    private final LogState before;
-    private final LogFile name;
+    private final KeySpace keySpace;
     private final BackupKeys keys;
+    private final Passphrase passphrase;
+    private final RunHistory history;
+    private final boolean isLast;
+    private final Moments now;
+    private final long timeMs;
 
-    /** Both are null until the file is needed. */
+    /** The name of the file says whether it has commits of users. The versions before the first of them wait here. */
+    private final List<KeyVersion> held = new ArrayList<>();
+
+    private long heldBytes;
+    private LogState before;
+    private Seal seal;
+
+    /** All three are null until the file is needed. */
+    private LogFile name;
+
     private BackupPlace.NewFile file;
-
     private EntryWriter out;
 
-    LogAppend(
-            BackupSource source,
-            ScheduleHost host,
-            Passphrase passphrase,
-            BackupPlace place,
-            LogState before,
-            Moments now,
-            long timeMs) {
+    /** The file ends at the moment of this call. */
+    LogAppend(BackupSource source, Passphrase passphrase, RunHistory history, boolean isLast) {
         this.source = source;
-        this.host = host;
-        this.passphrase = passphrase;
-        this.place = place;
-        this.before = before;
-        this.name = new LogFile(
-                before.identity(),
-                timeMs,
-                before.upToTs(),
-                now.position(now.nowTs()),
-                before.lastName().isEmpty());
+        this.keySpace = source.transactions().keySpace();
         this.keys = new BackupKeys(source.id());
+        this.passphrase = passphrase;
+        this.history = history;
+        this.isLast = isLast;
+        this.now = new Moments(keySpace.history(), source.id());
+        this.timeMs = source.nowMs().getAsLong();
     }
 
-    /** Returns the new state of the log. Throws NO_HISTORY if it cannot continue. */
-    LogState run(BooleanSupplier isCancelled) throws IOException, SQLException {
-        if (!before.error().isEmpty() || KeyHistory.timeMs(name.upToTs() - name.afterTs()) >= MAX_SILENCE_MS) {
-            begin();
-        }
+    /** Returns how many of these files, from the first on, have the same changes as the history of the database. */
+    static int countOwn(BackupSource source, BackupPlace place, List<LogFile> files) throws IOException {
+        BackupKeys keys = new BackupKeys(source.id());
+        Passphrase passphrase = files.isEmpty() ? Passphrase.NONE : Passphrase.ofProcess();
+        int count = 0;
         try {
-            host.keySpace()
-                    .history()
-                    .changes(CatalogKeys.all(source.id()), name.afterTs(), name.upToTs(), false, page -> {
-                        if (isCancelled.getAsBoolean()) {
-                            throw new KeySpaceException(FailureKind.CANCELLED, "The process ends.");
-                        }
-                        add(page);
-                    });
-        } catch (FailedPage e) {
-            if (e.getCause() instanceof IOException cause) {
-                throw cause;
+            for (LogFile file : files) {
+                KeyHistory own = source.transactions().keySpace().history();
+                if (file.upToTs() > own.now()) {
+                    break;
+                }
+                long[] sum = {0};
+                own.changes(
+                        CatalogKeys.all(source.id()),
+                        file.afterTs(),
+                        file.upToTs(),
+                        false,
+                        page -> page.stream()
+                                .filter(version -> keys.isLogged(version.key(), version.value()))
+                                .forEach(version -> sum[0] +=
+                                        LogFile.fingerprint(keys.portable(version.key()), version.commitTs())));
+                if (sum[0] != file.fingerprint(place, passphrase)) {
+                    break;
+                }
+                count++;
             }
-            throw (SQLException) e.getCause();
+        } catch (KeySpaceException e) {
+            if (e.kind() != FailureKind.NO_HISTORY) {
+                throw e;
+            }
         }
-        if (out == null) {
-            return before.continued(before.upToTs(), before.lastName(), name.timeMs());
+        return count;
+    }
+
+    /**
+     * Returns the new state of the log. Throws NO_HISTORY if it cannot continue.
+     *
+     * @param silentMs without changes, no file is written until this time has passed since the last one
+     */
+    LogState run(LogState recorded, long silentMs, BooleanSupplier isCancelled) throws IOException {
+        if (history.backups().newest() == null) {
+            throw BackupErrors.refused(
+                    "There is no backup in " + history.place() + " that the changes could follow: check its volume.");
         }
+        seal = passphrase.sealAfter(history.backups().newest());
+        if ((seal != null) != recorded.isEncrypted()) {
+            throw new KeySpaceException(FailureKind.NO_HISTORY, "The database has another encryption than its log.");
+        }
+        before = recorded;
+        for (LogFile unrecorded : history.log().path(recorded.identity(), recorded.upToTs(), Long.MAX_VALUE)) {
+            before = unrecorded.upToTs() < now.nowTs()
+                    ? before.continued(unrecorded.upToTs(), unrecorded.name(), timeMs)
+                    : before;
+        }
+        checkLastFile();
+        keySpace.history()
+                .changes(CatalogKeys.all(source.id()), before.upToTs(), now.nowTs(), false, null, (page, next) -> {
+                    if (isCancelled.getAsBoolean()) {
+                        throw new KeySpaceException(FailureKind.CANCELLED, "The process ends.");
+                    }
+                    add(page);
+                    return true;
+                });
+        if (out == null && held.isEmpty() && KeyHistory.timeMs(now.nowTs() - before.upToTs()) < silentMs) {
+            return before.continued(before.upToTs(), before.lastName(), timeMs);
+        }
+        writeHeld(held.isEmpty() ? Content.EMPTY : Content.IDLE);
         out.finish();
         file.publish();
-        return before.continued(name.upToTs(), name.name(), name.timeMs());
+        long sizeBytes = name.content() == Content.EMPTY
+                ? 0
+                : name.in(history.place()).place().sizeBytes(name.name());
+        return before.continued(name.upToTs(), name.name(), timeMs).withSize(before.sizeBytes() + sizeBytes);
     }
 
-    private void add(List<KeyHistory.KeyVersion> page) {
-        try {
-            for (KeyHistory.KeyVersion version : page) {
-                byte[] key = version.key();
-                byte[] value = version.value();
-                if (!keys.describesProcess(key)) {
-                    begin();
-                    boolean dropsRange = value != null && keys.marksDroppedRange(key, value);
-                    boolean isAbsent = value == null || dropsRange || keys.isUnrestorableJob(key, value);
-                    out.write(keys.portable(key), isAbsent ? null : value, version.commitTs(), dropsRange);
+    private void add(List<KeyVersion> page) throws IOException {
+        for (KeyVersion version : page) {
+            if (keys.isLogged(version.key(), version.value())) {
+                held.add(version);
+                heldBytes += version.key().length + (version.value() == null ? 0L : version.value().length);
+                if (heldBytes > MAX_HELD_BYTES || keys.isOfUser(version.key())) {
+                    writeHeld(Content.COMMITS);
                 }
             }
-        } catch (IOException | SQLException e) {
-            throw new FailedPage(e);
         }
     }
 
-    /** Carries a checked exception out of the consumer of pages. */
-    private static final class FailedPage extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        FailedPage(Exception cause) {
-            super(cause);
+    private void writeHeld(Content content) throws IOException {
+        if (out == null) {
+            // A node of commit eea2778a would overlook a file with the newer parts of a name.
+            boolean isUpgraded = keySpace.allowsBackupRuns();
+            name = new LogFile(
+                    before.identity(),
+                    timeMs,
+                    before.upToTs(),
+                    now.position(now.nowTs()),
+                    before.lastName().isEmpty(),
+                    isUpgraded ? content : Content.COMMITS,
+                    isUpgraded && isLast);
+            file = name.in(history.place()).place().create(name.name());
+            var header = BackupFile.Header.ofLog(name, source.name(), new Lineage(before.identity(), 0, "", 0), seal);
+            out = new EntryWriter(file.content(), header, passphrase, Runnable::run);
         }
-    }
-
-    private void begin() throws IOException, SQLException {
-        if (out != null) {
-            return;
+        for (KeyVersion version : held) {
+            byte[] key = version.key();
+            byte[] value = version.value();
+            boolean dropsRange = value != null && keys.marksDroppedRange(key, value);
+            boolean isAbsent = value == null || dropsRange || keys.isUnrestorableJob(key, value);
+            out.write(keys.portable(key), isAbsent ? null : value, version.commitTs(), dropsRange);
         }
-        AllowedPlaces.check(host.keySpace(), place, host::allowedPlaces);
-        PlaceOwnership ownership = source.ownership(false);
-        PlaceSurvey survey = ownership.require(place);
-        if (survey.newest() == null) {
-            throw BackupErrors.refused(
-                    "There is no backup in " + place + " that the changes could follow: check its volume.");
-        }
-        Lineage lineage = ownership.identity().lineage();
-        Seal seal = passphrase.sealAfter(survey.newest());
-        if (lineage.identity() != before.identity() || (seal != null) != before.isEncrypted()) {
-            throw new KeySpaceException(
-                    FailureKind.NO_HISTORY, "The database has another identity or encryption than its log.");
-        }
-        // Retention may have deleted a file that ends before the newest backup.
-        if (survey.newest().header().timestamp() < before.upToTs()) {
-            checkLastFile();
-        }
-        PlacedFile path = name.in(place);
-        file = path.place().create(path.name());
-        out = new EntryWriter(
-                file.content(), BackupFile.Header.ofLog(name, source.name(), lineage, seal), passphrase, Runnable::run);
+        held.clear();
     }
 
     private void checkLastFile() throws IOException {
         LogFile last = LogFile.of(before.identity(), before.lastName());
         try {
             if (last != null) {
-                last.in(place).place().sizeBytes(last.name());
+                last.in(history.place()).place().sizeBytes(last.name());
             }
         } catch (NoSuchFileException e) {
-            throw new KeySpaceException(FailureKind.NO_HISTORY, "The file " + last.in(place) + " is missing.");
+            // Retention may have deleted a file that ends before the newest backup, also since the listing.
+            RunHistory fresh = new RunHistory(history.place());
+            BackupSeries.Backup newest = fresh.lastBackup(before.identity());
+            if (fresh.hasVanished()) {
+                throw e;
+            } else if (newest == null || newest.timestamp() < before.upToTs()) {
+                throw new KeySpaceException(
+                        FailureKind.NO_HISTORY, "The file " + last.in(history.place()) + " is missing.");
+            }
         }
     }
 

@@ -7,14 +7,16 @@ import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
- * How far the log of a schedule has come. It exists from the backup at which the log begins.
+ * How far the log of a schedule has come. It exists from the backup or the restore at which the log begins.
  *
  * @param upToTs the end of the last file, or the timestamp of that backup
  * @param lastName of the last file; empty before the first one
  * @param savedMs the place has all commits up to this time of the wall clock
  * @param error of the last attempt, or an empty text
+ * @param sizeBytes of the files since the last backup
  */
-record LogState(long identity, boolean isEncrypted, long upToTs, String lastName, long savedMs, String error) {
+record LogState(
+        long identity, boolean isEncrypted, long upToTs, String lastName, long savedMs, String error, long sizeBytes) {
     private static final int FORMAT = 1;
 
     static LogState beginningAt(BackupInfo backup, long identity) {
@@ -24,15 +26,25 @@ record LogState(long identity, boolean isEncrypted, long upToTs, String lastName
                 backup.timestamp(),
                 "",
                 backup.time().toEpochMilli(),
-                "");
+                "",
+                0);
+    }
+
+    /** The first file of a run follows its mark, and no backup. */
+    static LogState ofNewRun(long run, boolean isEncrypted, long startTs, long savedMs, long sizeBytes) {
+        return new LogState(run, isEncrypted, startTs, "-", savedMs, "", sizeBytes);
     }
 
     LogState continued(long nextTs, String name, long timeMs) {
-        return new LogState(identity, isEncrypted, nextTs, name, timeMs, "");
+        return new LogState(identity, isEncrypted, nextTs, name, timeMs, "", sizeBytes);
+    }
+
+    LogState withSize(long bytes) {
+        return new LogState(identity, isEncrypted, upToTs, lastName, savedMs, error, bytes);
     }
 
     LogState failed(String message) {
-        return new LogState(identity, isEncrypted, upToTs, lastName, savedMs, message);
+        return new LogState(identity, isEncrypted, upToTs, lastName, savedMs, message, sizeBytes);
     }
 
     /** Also on a full disk, where the log holds the history. */
@@ -45,6 +57,7 @@ record LogState(long identity, boolean isEncrypted, long upToTs, String lastName
         out.text(lastName);
         out.number(savedMs);
         out.text(error);
+        out.number(sizeBytes);
         transaction.makesRoom();
         transaction.put(CatalogKeys.backupLogState(database), out.toBytes());
     }
@@ -55,6 +68,13 @@ record LogState(long identity, boolean isEncrypted, long upToTs, String lastName
         RowReader in = stored == null ? null : new RowReader(stored);
         return in == null || in.number() != FORMAT
                 ? null
-                : new LogState(in.number(), in.number() != 0, in.number(), in.text(), in.number(), in.text());
+                : new LogState(
+                        in.number(),
+                        in.number() != 0,
+                        in.number(),
+                        in.text(),
+                        in.number(),
+                        in.text(),
+                        in.position() < stored.length ? in.number() : 0);
     }
 }

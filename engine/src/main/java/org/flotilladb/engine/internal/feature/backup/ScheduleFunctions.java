@@ -62,14 +62,17 @@ public final class ScheduleFunctions {
             }
             return null;
         });
-        store(database, schedule::after);
-        return "The database " + database.name() + " is backed up " + schedule.describe() + ".";
+        BackupSchedule before = BackupSource.of(database).schedule();
+        store(BackupSource.of(database), schedule::after);
+        boolean moves = before != null && !before.directory().equals(schedule.directory());
+        return "The database " + database.name() + " is backed up " + schedule.describe() + "."
+                + (moves ? " Change BACKUPS or RESTORE_FROM, too, if it names " + before.directory() + "." : "");
     }
 
     /** {@code CALL FLOTILLA_UNSCHEDULE_BACKUP()}. */
     public static String unschedule(Connection connection) throws SQLException {
         FlotillaDatabase database = administered(connection);
-        store(database, before -> null);
+        store(BackupSource.of(database), before -> null);
         return "The database " + database.name() + " has no schedule for backups. Its backups remain.";
     }
 
@@ -83,7 +86,7 @@ public final class ScheduleFunctions {
         });
         // The schedule gets a new start time, so it deletes no backup of the former owner.
         store(
-                database,
+                BackupSource.of(database),
                 before -> before != null && before.directory().equals(place.toString())
                         ? before.since(Math.max(System.currentTimeMillis(), before.sinceMs() + 1))
                         : before);
@@ -100,7 +103,7 @@ public final class ScheduleFunctions {
     }
 
     /** @param change receives and returns null for no schedule */
-    private static void store(FlotillaDatabase database, UnaryOperator<BackupSchedule> change) throws SQLException {
+    static void store(BackupSource database, UnaryOperator<BackupSchedule> change) throws SQLException {
         byte[] key = CatalogKeys.backupSchedule(database.id());
         BackupErrors.converted(null, () -> {
             long endedLogs = database.transactions().run(transaction -> {
@@ -110,7 +113,16 @@ public final class ScheduleFunctions {
                 byte[] schedule = wanted == null ? null : wanted.toBytes();
                 if (!Arrays.equals(before, schedule)) {
                     // A new schedule begins with a backup, which shows whether it works.
-                    transaction.delete(CatalogKeys.backupScheduleState(database.id()));
+                    byte[] stateKey = CatalogKeys.backupScheduleState(database.id());
+                    ScheduleState state = ScheduleState.of(transaction.get(stateKey));
+                    boolean leaves = former != null
+                            && (wanted == null || !wanted.directory().equals(former.directory()))
+                            && (state.backupMs() != 0 || state.formerPlace().isEmpty());
+                    transaction.put(
+                            stateKey,
+                            ScheduleState.NEW
+                                    .tidied("", leaves ? former.directory() : state.formerPlace())
+                                    .toBytes());
                     if (schedule == null) {
                         transaction.delete(key);
                     } else {
@@ -124,10 +136,10 @@ public final class ScheduleFunctions {
                 return 1;
             });
             if (endedLogs > 0) {
-                database.keySpace().releaseHolds(CatalogKeys.backupLogState(database.id()));
+                database.transactions().keySpace().releaseHolds(CatalogKeys.backupLogState(database.id()));
             }
             // Also without a change: an earlier call may have failed after its commit.
-            database.keySpace().raiseCatalogEpoch();
+            database.transactions().keySpace().raiseCatalogEpoch();
             return null;
         });
     }

@@ -12,26 +12,23 @@ import org.flotilladb.engine.internal.codec.RowWriter;
  * @param failedMs the end of the last attempt if it has failed, otherwise 0
  * @param result describes the last attempt that has ended
  * @param problem what the last check has found wrong with the place, or an empty text
+ * @param sizeBytes of the last backup; 0 if it is unknown
+ * @param warning about old files or the former place, or an empty text
+ * @param formerPlace of the schedule, until it has a mark that names the new one; or an empty text
  */
-record ScheduleState(long job, long backupMs, long failedMs, String result, String problem) {
-    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "");
+record ScheduleState(
+        long job,
+        long backupMs,
+        long failedMs,
+        String result,
+        String problem,
+        long sizeBytes,
+        String warning,
+        String formerPlace) {
+    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "", 0, "", "");
 
     private static final int FORMAT = 1;
-    private static final long MAX_RETRY_MS = 300_000;
-
-    /**
-     * The state has a last backup, so that a place which is gone counts as vanished.
-     *
-     * @param isNewest whether the backup is the newest one in the place of the schedule. Otherwise an attempt is due at once
-     */
-    static ScheduleState restoredFrom(BackupInfo backup, boolean isNewest) {
-        ScheduleState state = NEW.succeeded(backup);
-        return isNewest
-                ? state
-                : state.failed(
-                        1,
-                        "The database comes from " + backup.file() + ", not from the newest backup of its schedule.");
-    }
+    static final long MAX_RETRY_MS = 300_000;
 
     boolean isDue(BackupSchedule schedule, long nowMs) {
         long intervalMs = schedule.intervalSeconds() * 1000;
@@ -42,23 +39,35 @@ record ScheduleState(long job, long backupMs, long failedMs, String result, Stri
     }
 
     ScheduleState begun(long nextJob) {
-        return new ScheduleState(nextJob, backupMs, failedMs, result, problem);
+        return new ScheduleState(nextJob, backupMs, failedMs, result, problem, sizeBytes, warning, formerPlace);
     }
 
     ScheduleState succeeded(BackupInfo info) {
-        return new ScheduleState(job, info.time().toEpochMilli(), 0, info.file() + ": " + info.summary(), "");
+        return new ScheduleState(
+                job,
+                info.time().toEpochMilli(),
+                0,
+                info.file() + ": " + info.summary(),
+                "",
+                info.sizeBytes(),
+                warning,
+                formerPlace);
     }
 
     ScheduleState failed(long nowMs, String message) {
-        return new ScheduleState(job, backupMs, nowMs, message, "");
+        return new ScheduleState(job, backupMs, nowMs, message, "", sizeBytes, warning, formerPlace);
     }
 
     ScheduleState checked(String found) {
-        return new ScheduleState(job, backupMs, failedMs, result, found);
+        return new ScheduleState(job, backupMs, failedMs, result, found, sizeBytes, warning, formerPlace);
+    }
+
+    ScheduleState tidied(String nextWarning, String unmarkedPlace) {
+        return new ScheduleState(job, backupMs, failedMs, result, problem, sizeBytes, nextWarning, unmarkedPlace);
     }
 
     String message() {
-        return problem.isEmpty() ? result : problem;
+        return (problem.isEmpty() ? result : problem) + (warning.isEmpty() ? "" : "; WARNING: " + warning);
     }
 
     boolean hasFailed() {
@@ -73,6 +82,9 @@ record ScheduleState(long job, long backupMs, long failedMs, String result, Stri
         out.number(failedMs);
         out.text(result);
         out.text(problem);
+        out.number(sizeBytes);
+        out.text(warning);
+        out.text(formerPlace);
         return out.toBytes();
     }
 
@@ -85,6 +97,9 @@ record ScheduleState(long job, long backupMs, long failedMs, String result, Stri
                         in.number(),
                         in.number(),
                         in.text(),
+                        in.position() < stored.length ? in.text() : "",
+                        in.position() < stored.length ? in.number() : 0,
+                        in.position() < stored.length ? in.text() : "",
                         in.position() < stored.length ? in.text() : "");
     }
 }

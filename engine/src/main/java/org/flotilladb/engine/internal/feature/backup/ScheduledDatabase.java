@@ -2,7 +2,10 @@ package org.flotilladb.engine.internal.feature.backup;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
@@ -13,8 +16,11 @@ import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.feature.backup.file.BackupRetention;
-import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
-import org.flotilladb.engine.internal.feature.backup.file.StoredLog;
+import org.flotilladb.engine.internal.feature.backup.file.BackupSeries;
+import org.flotilladb.engine.internal.feature.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
+import org.flotilladb.engine.internal.feature.backup.file.RunMark;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.LeasedJob;
@@ -36,8 +42,11 @@ final class ScheduledDatabase {
     /** Providers charge for each request. */
     private static final long CHECK_BUCKET_MS = 30_000;
 
-    /** A day of the log has thousands of files to list. */
-    private static final long CHECK_LOG_MS = 300_000;
+    /** A long history has thousands of files to list, so checks take at most this part of the time. */
+    private static final int CHECK_TIME_DIVISOR = 20;
+
+    /** A smaller log is restored so fast that it is no reason for a backup. */
+    private static final long LARGE_LOG_BYTES = 64L << 20;
 
     /** Held during a backup, for which {@link #close} does not wait. */
     private final Object following = new Object();
@@ -45,19 +54,23 @@ final class ScheduledDatabase {
     private final BackupSource source;
     private final ScheduleHost host;
     private final LongSupplier nowMs;
+    private final LongSupplier nanoTime;
     private final byte[] stateKey;
     private volatile boolean closed;
     private volatile boolean isFailing;
     private long checkedMs;
-    private long logCheckedMs;
+    private long checkPauseMs;
+    private long tidiedMs;
+    private BackupSchedule checkedSchedule;
 
     /** Null while the schedule has none. */
     private volatile BackupLog log;
 
-    ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
+    ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nanoTime) {
         this.host = host;
         this.source = source;
-        this.nowMs = nowMs;
+        this.nowMs = source.nowMs();
+        this.nanoTime = nanoTime;
         this.stateKey = CatalogKeys.backupScheduleState(source.id());
     }
 
@@ -70,11 +83,13 @@ final class ScheduledDatabase {
         return isFailing || (running != null && running.isFailing());
     }
 
-    /** Starts or ends the thread of the log. */
-    synchronized void runLog(boolean isWanted) {
+    /** Starts or ends the log. */
+    synchronized void runLog(boolean isWanted, boolean hasThread) {
         if (isWanted && !closed && log == null) {
-            log = new BackupLog(source, host, nowMs);
-            log.start();
+            log = new BackupLog(source, host);
+            if (hasThread) {
+                log.start();
+            }
         } else if (!isWanted && log != null) {
             log.close();
             log = null;
@@ -82,13 +97,18 @@ final class ScheduledDatabase {
     }
 
     /** Also takes the backup at which the log begins, because a short program may never reach it. */
-    void storeChanges(BackupSchedule schedule) {
+    void storeChanges(BackupSchedule schedule, boolean isLast) {
         BackupLog running = log;
-        if (running != null) {
+        if (running == null) {
+            return;
+        }
+        SavedSettings.save(source);
+        // The first attempt may find that the log cannot continue.
+        for (int attempt = 0; attempt == 0 || (attempt == 1 && lacksLog(schedule)); attempt++) {
             if (lacksLog(schedule)) {
                 follow(schedule);
             }
-            running.follow();
+            running.follow(isLast);
         }
     }
 
@@ -107,46 +127,76 @@ final class ScheduledDatabase {
     private void backUpOrCheck(BackupSchedule schedule) {
         ScheduleState state = source.transactions().read(this::state);
         isFailing = state.hasFailed();
-        long checkEveryMs = BackupPaths.isBucket(schedule.directory()) ? CHECK_BUCKET_MS : CHECK_DIRECTORY_MS;
-        if (state.isDue(schedule, nowMs.getAsLong()) || (state.failedMs() == 0 && lacksLog(schedule))) {
+        boolean isCheckDue =
+                !schedule.equals(checkedSchedule) || Math.abs(nowMs.getAsLong() - checkedMs) >= checkPauseMs;
+        boolean isBackupDue =
+                state.isDue(schedule, nowMs.getAsLong()) || (state.failedMs() == 0 && logNeedsBackup(schedule, state));
+        if (!isCheckDue && (!isBackupDue || !state.problem().isEmpty())) {
+            return;
+        }
+        SavedSettings.save(source);
+        if (!schedule.equals(checkedSchedule) || Math.abs(nowMs.getAsLong() - tidiedMs) >= ScheduleState.MAX_RETRY_MS) {
+            recordCheck(state, tidy(schedule, state, !state.warning().isEmpty(), false));
+            state = source.transactions().read(this::state);
+        }
+        long beganNs = nanoTime.getAsLong();
+        ScheduleState checked = checkPlace(schedule, state, isBackupDue);
+        long usualMs = BackupPaths.isBucket(schedule.directory()) && !checked.hasFailed()
+                ? CHECK_BUCKET_MS
+                : CHECK_DIRECTORY_MS;
+        long tookMs = checked.hasFailed() ? 0 : TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - beganNs);
+        checkPauseMs = Math.min(ScheduleState.MAX_RETRY_MS, Math.max(usualMs, CHECK_TIME_DIVISOR * tookMs));
+        checkedMs = nowMs.getAsLong();
+        checkedSchedule = schedule;
+        if (isBackupDue && checked.problem().isEmpty()) {
             backUp(schedule, state);
-        } else if (state.failedMs() == 0 && Math.abs(nowMs.getAsLong() - checkedMs) >= checkEveryMs) {
-            recordCheck(state, checkPlace(schedule, state));
-            checkedMs = nowMs.getAsLong();
+        } else {
+            recordCheck(state, checked);
         }
     }
 
-    private ScheduleState checkPlace(BackupSchedule schedule, ScheduleState state) {
+    /** A restore should not read more changes than the database has data. */
+    private boolean logNeedsBackup(BackupSchedule schedule, ScheduleState state) {
+        LogState stored = source.transactions().read(reader -> LogState.find(reader, source.id()));
+        return schedule.hasLog()
+                && (stored == null || stored.sizeBytes() > Math.max(LARGE_LOG_BYTES, state.sizeBytes()));
+    }
+
+    /** @param isBackupDue whether it only matters that the database may write */
+    private ScheduleState checkPlace(BackupSchedule schedule, ScheduleState state, boolean isBackupDue) {
         try {
-            PlaceSurvey survey =
-                    BackupErrors.converted(schedule.directory(), () -> requirePlace(schedule, state, false));
-            boolean hasBackup = survey.newest() != null
-                    && survey.newest().path().equals(survey.last())
-                    && BackupDirectory.reaches(survey.members(), state.backupMs());
-            String loss = hasBackup
-                    ? checkLog(schedule, survey)
-                    : "The last backup is damaged, or was removed from " + schedule.directory() + ".";
-            return loss.isEmpty()
-                    ? state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()))
-                    : state.failed(nowMs.getAsLong(), loss + " The next backup follows within five minutes.");
-        } catch (SQLException e) {
-            return state.checked(e.getMessage());
+            return BackupErrors.converted(schedule.directory(), () -> {
+                RunHistory history = requirePlace(schedule, state, false);
+                return isBackupDue || state.failedMs() != 0 ? state.checked("") : checkFiles(history, state);
+            });
+        } catch (SQLException | RuntimeException | Error e) {
+            return state.checked(e instanceof SQLException ? e.getMessage() : e.toString());
         }
     }
 
-    /** Returns an empty text unless a file is missing in the log of the newest backup. */
-    private String checkLog(BackupSchedule schedule, PlaceSurvey survey) throws SQLException {
-        if (!schedule.hasLog() || Math.abs(nowMs.getAsLong() - logCheckedMs) < CHECK_LOG_MS) {
-            return "";
+    /** Checks that a restore would return this database. */
+    private ScheduleState checkFiles(RunHistory history, ScheduleState state) throws IOException {
+        long own = source.ownership(false).identity().id();
+        // The backups of commit 71d5b55e have no run.
+        long run = history.writers().equals(Set.of(0L)) ? 0 : own;
+        String rivalry = history.describeRivalry(run);
+        BackupSeries backups = history.backups();
+        String loss = "The last backup is damaged, or was removed from " + history.place() + ".";
+        if (backups.newest() != null
+                && backups.newest().path().equals(backups.last())
+                && BackupDirectory.reaches(backups.members(), state.backupMs())) {
+            try {
+                RestorePoint unused = RestorePoint.endOf(history, run);
+                return state.checked(
+                        rivalry.isEmpty()
+                                ? host.checkAtOtherNodes(source.id(), state.backupMs())
+                                : "This is the run " + Long.toHexString(run) + ". " + rivalry);
+            } catch (DamagedBackupException e) {
+                loss = e.getMessage();
+            }
         }
-        StoredLog.Stretch stored = BackupErrors.converted(
-                schedule.directory(), () -> new StoredLog(survey.place()).after(survey.newest()));
-        if (stored.missing() != null) {
-            // The next check repeats the report if another process has changed the state in between.
-            return stored.missing().getMessage();
-        }
-        logCheckedMs = nowMs.getAsLong();
-        return "";
+        return state.failed(
+                nowMs.getAsLong(), (rivalry + " " + loss + " The next backup follows within five minutes.").strip());
     }
 
     private void recordCheck(ScheduleState before, ScheduleState after) {
@@ -160,7 +210,12 @@ final class ScheduledDatabase {
             }
             return 0;
         });
-        report(after);
+        if (!after.warning().isEmpty() && !after.warning().equals(before.warning())) {
+            LOG.warn("The backups of the database {} have a warning: {}", source.name(), after.warning());
+        }
+        if (!before.hasFailed() || !after.hasFailed() || after.failedMs() != before.failedMs()) {
+            report(after);
+        }
     }
 
     private void report(ScheduleState state) {
@@ -170,18 +225,19 @@ final class ScheduledDatabase {
         }
     }
 
-    private PlaceSurvey requirePlace(BackupSchedule schedule, ScheduleState state, boolean isFrozen)
+    private RunHistory requirePlace(BackupSchedule schedule, ScheduleState state, boolean isFrozen)
             throws IOException, SQLException {
         BackupPlace place = schedule.place();
         AllowedPlaces.check(host.keySpace(), place, host::allowedPlaces);
-        PlaceSurvey survey = source.ownership(isFrozen).require(place);
-        if (state.backupMs() != 0 && survey.members().isEmpty() && !survey.hasOwnerFile()) {
+        RunHistory history = new RunHistory(place);
+        if (state.backupMs() != 0 && history.hasVanished()) {
             throw BackupErrors.refused("The backups in " + place
                     + " have vanished, or this node does not share the place with the one that"
                     + " wrote them. Mount it again, or set a schedule for another place. To use it as it is: "
-                    + PlaceOwnership.takeOverCall(place));
+                    + RunHistory.takeOverCall(place));
         }
-        return survey;
+        source.ownership(isFrozen).require(history, true);
+        return history;
     }
 
     private void backUp(BackupSchedule schedule, ScheduleState state) {
@@ -221,15 +277,14 @@ final class ScheduledDatabase {
                 KeyHistory history = host.keySpace().history();
                 history.hold(CatalogKeys.backupLogState(source.id()), history.now());
             }
-            BackupInfo backup = write(schedule, before, job);
+            BackupInfo backup = write(schedule, job);
             after = after.succeeded(backup);
             newLog = schedule.hasLog()
                     ? LogState.beginningAt(
                             backup, source.ownership(false).identity().id())
                     : null;
-            tidy(schedule, false);
-            after = after.checked(host.checkAtOtherNodes(source.id(), after.backupMs()));
-        } catch (SQLException | RuntimeException e) {
+            after = checkPlace(schedule, after, false);
+        } catch (SQLException | RuntimeException | Error e) {
             if (closed) {
                 // The job has no owner then, so the next process begins again at once.
                 return;
@@ -238,39 +293,66 @@ final class ScheduledDatabase {
         }
         report(after);
         end(job, after, newLog);
+        if (after.failedMs() == 0) {
+            recordCheck(after, tidy(schedule, after, true, false));
+        }
     }
 
     /** @param job null if the key space is frozen */
-    private BackupInfo write(BackupSchedule schedule, ScheduleState state, LeasedJob job) throws SQLException {
-        BackupPlace place = BackupErrors.converted(
-                        schedule.directory(), () -> requirePlace(schedule, state, job == null))
-                .place();
+    private BackupInfo write(BackupSchedule schedule, LeasedJob job) throws SQLException {
         BackupInfo info = new BackupJob(source, 0, (phase, doneKeys, totalKeys, doneBytes) -> {})
-                .runScheduled(job, place, nowMs, DatabaseBackups.DEFAULT_THREADS);
+                .runScheduled(job, schedule.place(), DatabaseBackups.DEFAULT_THREADS);
         LOG.info("Wrote {}: {}", info.file(), info.summary());
         return info;
     }
 
-    /** Marks the place as that of a schedule, and deletes old backups. */
-    private void tidy(BackupSchedule schedule, boolean isFrozen) throws SQLException {
-        BackupErrors.converted(schedule.directory(), () -> {
-            PlaceSurvey survey = source.ownership(isFrozen).require(schedule.place());
-            if (!survey.hasOwnerFile() && survey.newest() != null) {
-                survey.handTo(survey.owner());
-            }
-            BackupRetention retention =
-                    new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs());
-            retention.deleteOld(survey.place());
-            // A process that ends has no time for thousands of files.
-            if (!isFrozen) {
-                retention.deleteOldLog(survey.place());
-            }
-            return null;
-        });
+    /** Marks the former place, and deletes old files. Their failures are warnings, because another backup would not help. */
+    private ScheduleState tidy(BackupSchedule schedule, ScheduleState state, boolean deletes, boolean isFrozen) {
+        tidiedMs = nowMs.getAsLong();
+        long run = source.ownership(isFrozen).identity().id();
+        String former = state.formerPlace();
+        String warning = "";
+        try {
+            former = former.isEmpty()
+                            || BackupErrors.converted(former, () -> markMoved(state.formerPlace(), schedule, run))
+                    ? ""
+                    : former;
+        } catch (SQLException e) {
+            warning = "A start from the former place would restore an old state. " + e.getMessage();
+        }
+        try {
+            BackupErrors.converted(schedule.directory(), () -> {
+                RunHistory history = deletes ? requirePlace(schedule, state, isFrozen) : null;
+                if (deletes
+                        && history.writers().contains(run)
+                        && history.rivals(run).isEmpty()) {
+                    history.markAsUsed();
+                    new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs())
+                            .deleteOld(history);
+                }
+                return null;
+            });
+        } catch (SQLException e) {
+            warning += " Old files are not deleted yet. " + e.getMessage();
+        }
+        return state.tidied(warning.strip(), former);
+    }
+
+    /** Returns false while the former place has vanished, because it may return. */
+    private boolean markMoved(String former, BackupSchedule schedule, long run) throws IOException, SQLException {
+        BackupPlace place = BackupPaths.place(former);
+        AllowedPlaces.check(host.keySpace(), place, host::allowedPlaces);
+        RunHistory history = new RunHistory(place);
+        if (history.writers().contains(run) && !place.isSameAs(schedule.place())) {
+            history.add(source.mark(RunMark.Kind.MOVED, run), schedule.directory());
+        }
+        return !history.hasVanished();
     }
 
     void prepareLast() {
-        source.ownership(false).identity();
+        // The serial number tells a directory from an older copy of it.
+        source.ownership(false).next();
+        SavedSettings.save(source);
     }
 
     Optional<BackupSchedules.LastFailure> takeLast(BackupSchedule schedule, boolean acceptsVanished) {
@@ -282,16 +364,22 @@ final class ScheduledDatabase {
                         schedule.directory(),
                         state.message());
             }
-            write(schedule, acceptsVanished ? ScheduleState.NEW : state, null);
+            RunHistory history = BackupErrors.converted(
+                    schedule.directory(),
+                    () -> requirePlace(schedule, acceptsVanished ? ScheduleState.NEW : state, true));
+            // After a failure the log may lack a file, or its backup.
+            if (state.failedMs() != 0 || history.backups().last() == null || !new BackupLog(source, host).endFrozen()) {
+                write(schedule, null);
+            }
         } catch (SQLException e) {
             boolean isRefused = FailureKind.REFUSED.sqlState().equals(e.getSQLState())
                     || e.getErrorCode() == ErrorCode.ACCESS_DENIED_TO_CLASS_1;
             return Optional.of(new BackupSchedules.LastFailure(e.getMessage(), state.backupMs() != 0 && !isRefused));
         }
-        try {
-            tidy(schedule, true);
-        } catch (SQLException e) {
-            LOG.warn("Old backups of the database {} remain: {}", source.name(), e.getMessage());
+        // A process that ends has no time for the thousands of files of a log.
+        String warning = tidy(schedule, state, !schedule.hasLog(), true).warning();
+        if (!warning.isEmpty()) {
+            LOG.warn("The backups of the database {} have a warning: {}", source.name(), warning);
         }
         return Optional.empty();
     }
@@ -306,8 +394,10 @@ final class ScheduledDatabase {
             transaction.makesRoom();
             if (state(transaction).job() == job.id()) {
                 transaction.put(stateKey, after.toBytes());
-                if (newLog != null && LogState.find(transaction, source.id()) == null) {
-                    newLog.store(transaction, source.id());
+                if (newLog != null) {
+                    Objects.requireNonNullElse(LogState.find(transaction, source.id()), newLog)
+                            .withSize(0)
+                            .store(transaction, source.id());
                 }
             }
             try {
@@ -329,7 +419,7 @@ final class ScheduledDatabase {
     /** Ends a running backup. */
     void close() {
         closed = true;
-        runLog(false);
+        runLog(false, false);
         source.jobs().close();
     }
 }

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.feature.backup;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.RestoreTarget;
@@ -31,31 +32,39 @@ public final class StagedDatabase {
 
     private final RestoreTarget target;
     private final long number;
+    private final long replaced;
     private final PortableKeys portable;
     private final byte[] record;
 
-    private StagedDatabase(RestoreTarget target, long number) {
+    private StagedDatabase(RestoreTarget target, long number, long replaced) {
+        this.replaced = replaced;
         this.target = target;
         this.number = number;
         this.portable = new PortableKeys(number);
         this.record = CatalogKeys.restore(target.database());
     }
 
-    /** Checks that the target is empty, and replaces an earlier restore of it. */
-    static StagedDatabase begin(RestoreTarget target) {
+    /**
+     * Checks that the target is empty, and replaces an earlier restore of it.
+     *
+     * @param replaced the number of a target that need not be empty, or 0
+     */
+    static StagedDatabase begin(RestoreTarget target, long replaced) {
+        new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {});
         long number = commit(target, transaction -> {
-            checkEmpty(transaction, target);
+            checkEmpty(transaction, target, replaced);
             dropStaged(transaction, target);
             long next = DatabaseDirectory.takeNumber(transaction);
             transaction.put(CatalogKeys.restore(target.database()), StoredNumber.toBytes(next));
             return next;
         });
-        return new StagedDatabase(target, number);
+        return new StagedDatabase(target, number, replaced);
     }
 
     /** Removes the unfinished restore of any process. Returns false if there is none. */
     public static boolean discardAny(RestoreTarget target) {
-        return commit(target, transaction -> dropStaged(transaction, target)) != 0;
+        boolean hadReplaced = new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {});
+        return commit(target, transaction -> dropStaged(transaction, target)) != 0 || hadReplaced;
     }
 
     /** Removes this restore, unless it was published or replaced. */
@@ -80,25 +89,22 @@ public final class StagedDatabase {
         return number;
     }
 
-    /**
-     * Gives the database its name.
-     *
-     * @param state of its schedule, or null
-     */
-    void publish(DatabaseIdentity identity, ScheduleState state) {
+    boolean replacesData() {
+        return replaced != 0;
+    }
+
+    /** Gives the database its name, in one transaction with its last changes. The caller removes the keys of a replaced database. */
+    void publish(Consumer<KeyTransaction> lastChanges) {
         byte[] name = CatalogKeys.databaseByName(target.database());
         commit(target, transaction -> {
             if (StoredNumber.of(transaction.get(name)) != number) {
                 checkCurrent(transaction);
-                long empty = checkEmpty(transaction, target);
-                if (empty != 0) {
-                    DatabaseDirectory.remove(transaction, empty);
+                long existing = checkEmpty(transaction, target, replaced);
+                if (existing != 0) {
+                    DatabaseDirectory.retire(transaction, target.database(), existing);
                 }
                 transaction.changesCatalog();
-                transaction.put(CatalogKeys.identity(number), identity.toBytes());
-                if (state != null) {
-                    transaction.put(CatalogKeys.backupScheduleState(number), state.toBytes());
-                }
+                lastChanges.accept(transaction);
                 transaction.put(name, StoredNumber.toBytes(number));
                 transaction.delete(record);
             }
@@ -132,8 +138,8 @@ public final class StagedDatabase {
         return 1;
     }
 
-    /** Returns the number of the empty database with the name of the target, or 0 if there is none. */
-    private static long checkEmpty(KeyTransaction transaction, RestoreTarget target) {
+    /** Returns the number of the database with the name of the target, or 0 if there is none. */
+    private static long checkEmpty(KeyTransaction transaction, RestoreTarget target, long replaced) {
         long existing = StoredNumber.of(transaction.get(CatalogKeys.databaseByName(target.database())));
         if (existing == 0) {
             return 0;
@@ -142,9 +148,10 @@ public final class StagedDatabase {
         for (KeyCursor rows = scan(transaction, CatalogKeys.catalogRows(existing)); rows.next(); ) {
             catalog.add(rows.value());
         }
-        if (!catalog.isEmpty()) {
-            throw BackupErrors.refused("The database " + target.database() + " is not empty, and a restore overwrites"
-                    + " nothing: choose another name or directory, or run DROP ALL OBJECTS there first.");
+        if (!catalog.isEmpty() && existing != replaced) {
+            throw BackupErrors.refused(
+                    "The database " + target.database()
+                            + " is not empty: choose another name or directory. To take it back to a state of its own backups, add --replace.");
         }
         // The nodes of a protected cluster accept these writes only from its administrators.
         if (!target.keySpace().isProtected()
@@ -152,7 +159,7 @@ public final class StagedDatabase {
                 && !administersCluster(transaction, target)) {
             throw new KeySpaceException(
                     FailureKind.NOT_AUTHENTICATED,
-                    "The empty database " + target.database()
+                    "The database " + target.database()
                             + " exists, and only its administrator may replace it: check the user and the password.");
         }
         return existing;

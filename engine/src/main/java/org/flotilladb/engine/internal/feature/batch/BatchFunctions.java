@@ -94,6 +94,26 @@ public final class BatchFunctions {
                 functions -> functions.unschedule(name == null || name.isEmpty() ? checkedName(name) : name));
     }
 
+    /** {@code CALL FLOTILLA_RESUME_SCHEDULES()}, in a copy of a database. Returns whether they were paused. */
+    public static boolean resume(Connection connection) throws SQLException {
+        return called(connection, BatchFunctions::resumeAll);
+    }
+
+    private boolean resumeAll() {
+        session.getUser().checkAdmin();
+        boolean werePaused = arePaused();
+        database.transactions().run(transaction -> {
+            transaction.delete(CatalogKeys.schedulesPaused(database.id()));
+            return 0;
+        });
+        database.jobs().lookForWork();
+        return werePaused;
+    }
+
+    private boolean arePaused() {
+        return database.transactions().read(reader -> JobSchedule.arePaused(reader, database.id()));
+    }
+
     private static String checkedName(@Nullable String name) throws SQLException {
         if (name == null || name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
             throw SqlErrorConverter.invalid(
@@ -227,7 +247,9 @@ public final class BatchFunctions {
         }
         database.jobs().lookForWork();
         return "The statement of '" + text + "' runs every " + intervalSeconds
-                + " s. FLOTILLA.SCHEDULES shows its last result.";
+                + (arePaused()
+                        ? " s, but in this copy only after CALL FLOTILLA_RESUME_SCHEDULES()."
+                        : " s. FLOTILLA.SCHEDULES shows its last result.");
     }
 
     private boolean unschedule(String text) {

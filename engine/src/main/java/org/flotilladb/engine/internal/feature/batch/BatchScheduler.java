@@ -75,7 +75,7 @@ public final class BatchScheduler {
         pollAfter(MIN_POLL_MS);
     }
 
-    private record OpenWork(List<JobRecord> jobs, List<JobSchedule> schedules) {
+    private record OpenWork(List<JobRecord> jobs, List<JobSchedule> schedules, boolean isPaused) {
         boolean isEmpty() {
             return jobs.isEmpty() && schedules.isEmpty();
         }
@@ -83,8 +83,10 @@ public final class BatchScheduler {
 
     private OpenWork readWork() {
         return database.transactions()
-                .read(reader ->
-                        new OpenWork(jobs.unfinished(reader, JobKind.BATCHES), JobSchedule.all(reader, database.id())));
+                .read(reader -> new OpenWork(
+                        jobs.unfinished(reader, JobKind.BATCHES),
+                        JobSchedule.all(reader, database.id()),
+                        JobSchedule.arePaused(reader, database.id())));
     }
 
     /** An earlier poll that is already planned stays, or a series of DDL statements could delay it forever. */
@@ -114,7 +116,7 @@ public final class BatchScheduler {
         work.jobs.forEach(this::continueIfAbandoned);
         long delayMs = work.jobs.isEmpty() ? MAX_POLL_MS : MIN_POLL_MS;
         Set<NextRun> waiting = new HashSet<>();
-        for (JobSchedule schedule : work.schedules) {
+        for (JobSchedule schedule : work.isPaused ? List.<JobSchedule>of() : work.schedules) {
             long dueInMs = schedule.dueInMs(System.currentTimeMillis());
             boolean hasJob = work.jobs.stream().anyMatch(job -> job.id() == schedule.job());
             BatchCheckpoint checkpoint = BatchCheckpoint.of(schedule.firstCheckpoint());

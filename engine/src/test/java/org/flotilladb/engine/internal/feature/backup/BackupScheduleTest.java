@@ -17,12 +17,15 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.factory.BackgroundWork;
@@ -31,11 +34,13 @@ import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.s3.FakeBucket;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Scheduled backups on clocks that the test moves, and the restore of a new database. */
@@ -72,9 +77,25 @@ class BackupScheduleTest {
 
     private BackupScheduler process() {
         KeySpace keySpace = source.cluster.process();
-        BackupScheduler scheduler = new BackupScheduler(() -> keySpace, nowMs::get, nowNs::get);
+        BackupScheduler scheduler = new BackupScheduler(() -> keySpace, clock(nowNs::get));
         schedulers.add(scheduler);
         return scheduler;
+    }
+
+    private BackupClock clock(LongSupplier nanoTime) {
+        return new BackupClock(nowMs::get, nanoTime, nowNs::addAndGet);
+    }
+
+    private static RestoreSource from(String location, boolean isRequired) {
+        return new RestoreSource(location, RestoreSource.Mode.EITHER, isRequired);
+    }
+
+    private boolean restoreIfMissing(String location, boolean isRequired, RestoreTarget into) throws SQLException {
+        return new FirstRestore(from(location, isRequired), into, clock(nowNs::get)).run();
+    }
+
+    private String start(String location, boolean isRequired, RestoreTarget into) throws SQLException {
+        return StartedDatabase.start(from(location, isRequired), into, clock(nowNs::get));
     }
 
     private List<Integer> numbers() throws IOException {
@@ -179,10 +200,9 @@ class BackupScheduleTest {
         process.poll();
         process.poll();
         check(session, "SELECT STATE, MESSAGE LIKE '%is no directory%' FROM FLOTILLA_BACKUP_STATUS()", "FAILED,TRUE");
-        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "FAILED");
-
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "");
         Files.delete(backups);
-        nowMs.addAndGet(HOUR_MS / 12);
+        nowMs.addAndGet(5000);
         process.poll();
         check(session, STATE, "DONE");
     }
@@ -192,7 +212,7 @@ class BackupScheduleTest {
         process().poll();
         run(session, "CALL FLOTILLA_UNSCHEDULE_BACKUP()");
         RestoreTarget other = new RestoreTarget(source.cluster.process(), "other", SqlFixture.USER, "secret", false);
-        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, other));
+        assertTrue(restoreIfMissing(backups.toString(), false, other));
         try (SqlDatabase database = SqlDatabases.open(other.keySpace(), "other", Map.of());
                 SqlSession copy = database.connect(SqlFixture.USER, "secret".toCharArray(), Map.of())) {
             check(copy, STATE, "");
@@ -223,7 +243,7 @@ class BackupScheduleTest {
         assertTrue(fails(other, backup).getMessage().contains(takeOver));
         run(other, takeOver, backup);
         pollLater(process);
-        checkFailure(session, "has written the newest backup there, 000002");
+        checkFailure(session, "belongs to another database");
         run(session, takeOver);
         process.poll();
         check(session, STATE, "DONE");
@@ -232,15 +252,21 @@ class BackupScheduleTest {
     }
 
     @Test
-    void originalPublishesNothingAfterATakeOverDuringItsBackup() throws Exception {
+    void originalThatGoesOnStaysTheDatabaseUntilItsSuccessorStoresToo() throws Exception {
         BackupScheduler process = process();
         process.poll();
-        duringBackup(() ->
-                assertDoesNotThrow(() -> StoredBackups.restoreIfMissing(backups.toString(), true, newDatabase())));
+        duringBackup(() -> assertDoesNotThrow(() -> restoreIfMissing(backups.toString(), true, newDatabase())));
         nowMs.addAndGet(HOUR_MS);
         process.poll();
-        checkFailure(session, "has taken over");
-        assertEquals(List.of(1), numbers());
+        check(session, STATE, "DONE");
+        KeySpace keys = target.cluster.process();
+        try (BackupScheduler successor = new BackupScheduler(() -> keys, clock(nowNs::get))) {
+            successor.poll();
+        }
+        pollLater(process);
+        checkFailure(session, "has forked");
+        checkFailure(target.session(), "has forked");
+        assertEquals(List.of(1, 2, 3), numbers());
     }
 
     @Test
@@ -255,7 +281,7 @@ class BackupScheduleTest {
             return 0;
         });
         pollLater(process);
-        checkFailure(session, "or a later state of it");
+        checkFailure(session, "has forked");
         run(session, "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')");
         process.poll();
         check(session, STATE, "DONE");
@@ -302,8 +328,7 @@ class BackupScheduleTest {
                         return allowed;
                     }
                 },
-                nowMs::get,
-                nowNs::get);
+                clock(nowNs::get));
         schedulers.add(process);
         process.poll();
         checkFailure(session, "BACKUP_PLACES");
@@ -326,30 +351,29 @@ class BackupScheduleTest {
     @Test
     void restoreFromAMovedPlaceDoesNotCreateTheFormerOne() throws Exception {
         process().poll();
-        StoredBackups.restoreIfMissing(
-                Files.move(backups, backups.resolveSibling("moved")).toString(), true, newDatabase());
+        restoreIfMissing(Files.move(backups, backups.resolveSibling("moved")).toString(), true, newDatabase());
         KeySpace keys = target.cluster.process();
-        try (BackupScheduler restored = new BackupScheduler(() -> keys, nowMs::get, nowNs::get)) {
+        try (BackupScheduler restored = new BackupScheduler(() -> keys, clock(nowNs::get))) {
             restored.poll();
         }
         checkFailure(target.session(), "have vanished");
         assertFalse(Files.exists(backups));
-        assertNull(StoredBackups.checkRestored(backups.resolveSibling("moved").toString(), true, newDatabase()));
+        assertTrue(start(backups.resolveSibling("moved").toString(), true, newDatabase())
+                .contains("but RESTORE_FROM names"));
     }
 
     @Test
     void databaseThatAClientHasCreatedFirstIsNotTakenForRestored() throws Exception {
         run(target.session(), "CREATE TABLE MAILS(N INT)");
-        assertNull(StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
+        assertNull(start(backups.toString(), true, newDatabase()));
         process().poll();
-        assertTrue(StoredBackups.checkRestored(backups.toString(), false, newDatabase())
-                .contains("began empty"));
-        assertThrows(SQLException.class, () -> StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
+        assertTrue(start(backups.toString(), false, newDatabase()).contains("began empty"));
+        assertThrows(SQLException.class, () -> start(backups.toString(), true, newDatabase()));
     }
 
     private void checkNoStart(Path from, boolean isRequired, String part) throws SQLException {
-        SQLException e = assertThrows(
-                SQLException.class, () -> StoredBackups.restoreIfMissing(from.toString(), isRequired, newDatabase()));
+        SQLException e =
+                assertThrows(SQLException.class, () -> restoreIfMissing(from.toString(), isRequired, newDatabase()));
         assertTrue(e.getMessage().contains(part), e.getMessage());
         assertEquals(0, target.cluster.liveKeys());
     }
@@ -363,7 +387,7 @@ class BackupScheduleTest {
         Files.delete(Path.of(StoredBackups.list(backups.toString()).get(0)));
         checkNoStart(backups, false, "is not empty (.flotilla-owner)");
         Files.move(backups.resolve(".flotilla-owner"), backups.resolve("lost+found"));
-        assertFalse(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        assertFalse(restoreIfMissing(backups.toString(), false, newDatabase()));
         check(target.session(), "SHOW TABLES", "");
     }
 
@@ -387,10 +411,10 @@ class BackupScheduleTest {
     void newDatabaseIsFilledOnceAndContinuesTheSchedule() throws Exception {
         process().poll();
 
-        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        assertTrue(restoreIfMissing(backups.toString(), false, newDatabase()));
         SqlSession restored = target.session();
         run(restored, "INSERT INTO T VALUES 2");
-        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        assertTrue(restoreIfMissing(backups.toString(), false, newDatabase()));
         check(restored, "SELECT SUM(ID) FROM T", "3");
         check(restored, STATE, "DONE");
     }
@@ -403,14 +427,16 @@ class BackupScheduleTest {
             // The lease, the record of the restore, and then the keys.
             if (commits.incrementAndGet() == 3) {
                 FirstRestore second = new FirstRestore(
-                        backups.toString(), false, newDatabase(), () -> nowNs.addAndGet(JobRegistry.LEASE_NS));
+                        from(backups.toString(), false),
+                        newDatabase(),
+                        clock(() -> nowNs.addAndGet(JobRegistry.LEASE_NS)));
                 assertDoesNotThrow(() -> {
                     assertTrue(second.run());
                     run(target.session(), "INSERT INTO T VALUES 2");
                 });
             }
         });
-        assertTrue(new FirstRestore(backups.toString(), false, newDatabase(), () -> 0).run());
+        assertTrue(new FirstRestore(from(backups.toString(), false), newDatabase(), clock(() -> 0)).run());
         check(target.session(), "SELECT SUM(ID) FROM T", "3");
     }
 
@@ -418,8 +444,8 @@ class BackupScheduleTest {
     void damagedBackupCreatesNoEmptyDatabase() throws Exception {
         process().poll();
         Files.write(Path.of(StoredBackups.list(backups.toString()).get(0)), new byte[] {1});
-        SQLException e = assertThrows(
-                SQLException.class, () -> StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        SQLException e =
+                assertThrows(SQLException.class, () -> restoreIfMissing(backups.toString(), false, newDatabase()));
         assertTrue(e.getMessage().contains("is no backup"), e.getMessage());
     }
 
@@ -439,5 +465,67 @@ class BackupScheduleTest {
         StoredBackups.verify(backups.toString(), null, listener).restore(newDatabase(), 1, listener);
         check(target.session(), STATE, "");
         assertTrue(notes.get(0).contains("has no schedule"), notes.toString());
+    }
+
+    @Test
+    void refusedDeletionIsAWarningAndIsRepeatedWithoutABackup() throws Exception {
+        try (FakeBucket bucket = new FakeBucket().useInThisProcess()) {
+            bucket.inject("DELETE", 1, FakeBucket.error(403, "AccessDenied"));
+            run(session, "CALL FLOTILLA_SCHEDULE_BACKUP('" + bucket.location("shop") + "', '1h', 1)");
+            BackupScheduler process = process();
+            process.poll();
+            nowMs.addAndGet(HOUR_MS);
+            process.poll();
+            String status =
+                    "SELECT STATE, MESSAGE LIKE '%/000002-%WARNING%AccessDenied%' FROM FLOTILLA_BACKUP_STATUS()";
+            check(session, status, "DONE,TRUE");
+            List<String> both = StoredBackups.list(bucket.location("shop"));
+            pollLater(process);
+            check(session, status, "DONE,FALSE");
+            assertEquals(both.subList(1, 2), StoredBackups.list(bucket.location("shop")));
+        }
+    }
+
+    @Test
+    void errorOfTheJvmFailsTheScheduleWithItsCause() throws SQLException {
+        duringBackup(() -> {
+            throw new NoClassDefFoundError("gone");
+        });
+        process().poll();
+        checkFailure(session, "NoClassDefFoundError: gone");
+    }
+
+    @Test
+    void logThatOutgrowsTheDatabaseCausesABackup() throws Exception {
+        source.cluster.withHistory(1);
+        run(session, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', 3, '10s')");
+        BackupScheduler process = process();
+        process.poll();
+        process.pollLogs(false);
+        new AutonomousTransactions(source.cluster.process()).run(transaction -> {
+            LogState log = LogState.find(transaction, 1);
+            log.withSize(log.sizeBytes() + (64 << 20)).store(transaction, 1);
+            return 0;
+        });
+        process.poll();
+        process.poll();
+        assertEquals(List.of(1, 2), numbers());
+    }
+
+    @Test
+    @Timeout(60)
+    void restoreRenewsItsLeaseDuringASlowStep() throws Exception {
+        process().poll();
+        Thread test = Thread.currentThread();
+        AtomicLong commits = new AtomicLong();
+        CompletableFuture<String> renewer = new CompletableFuture<>();
+        target.cluster.beforeEachCommit(() -> {
+            if (Thread.currentThread() != test) {
+                renewer.complete(Thread.currentThread().getName());
+            } else if (commits.incrementAndGet() == 2) {
+                assertEquals("flotilla-restore-lease", renewer.join());
+            }
+        });
+        assertTrue(restoreIfMissing(backups.toString(), true, newDatabase()));
     }
 }

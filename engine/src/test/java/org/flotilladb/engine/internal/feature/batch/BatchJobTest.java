@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.factory.BackgroundWork;
 import org.flotilladb.engine.factory.StoredBackups;
@@ -207,20 +208,34 @@ class BatchJobTest {
     }
 
     @Test
-    void restoreKeepsSchedulesAndCancelsUnfinishedBatches(@TempDir Path folder) throws SQLException {
+    void copyPausesSchedulesAndCancelsBatchesWhichASuccessorContinues(@TempDir Path folder) throws SQLException {
         run(session, "CALL FLOTILLA_SCHEDULE('none', '1d', 'DELETE FROM t WHERE n < 0')");
         await("SELECT LAST_STATE FROM FLOTILLA.SCHEDULES", "DONE");
         beforeCommit(2, () -> run(other, "CALL FLOTILLA_BACKUP('" + folder + "')"));
         run(session, RAISE);
         try (SqlFixture target = new SqlFixture()) {
-            StoredBackups.restoreIfMissing(
-                    folder.toString(),
-                    true,
+            StoredBackups.start(
+                    new RestoreSource(folder.toString(), RestoreSource.Mode.COPY, true),
                     new RestoreTarget(target.cluster.process(), "main", SqlFixture.USER, "secret", false));
             SqlSession restored = target.session();
+            check(restored, "SELECT LAST_STATE FROM FLOTILLA.SCHEDULES", "PAUSED");
+            check(restored, "CALL FLOTILLA_RESUME_SCHEDULES()", "TRUE");
             check(restored, "SELECT SCHEDULE_NAME, LAST_STATE FROM FLOTILLA.SCHEDULES", "none,DONE");
             check(restored, "SELECT STATE FROM FLOTILLA.JOBS WHERE DESCRIPTION LIKE 'UPDATE%'", "CANCELLED");
             check(restored, "SELECT SUM(n), (SELECT COUNT(*) FROM FLOTILLA_CHECK() WHERE DAMAGE) FROM t", "1000,0");
+        }
+        String sum = SqlFixture.query(session, "SELECT SUM(n) FROM t");
+        try (SqlFixture target = new SqlFixture()) {
+            StoredBackups.start(
+                    new RestoreSource(folder.toString(), RestoreSource.Mode.EITHER, true),
+                    new RestoreTarget(target.cluster.process(), "main", SqlFixture.USER, "secret", false));
+            SqlSession successor = target.session();
+            check(successor, "SELECT LAST_STATE FROM FLOTILLA.SCHEDULES", "DONE");
+            while (!SqlFixture.query(successor, "SELECT STATE FROM FLOTILLA.JOBS WHERE DESCRIPTION LIKE 'UPDATE%'")
+                    .equals("DONE")) {
+                LockSupport.parkNanos(20_000_000);
+            }
+            check(successor, "SELECT SUM(n) FROM t", sum);
         }
     }
 

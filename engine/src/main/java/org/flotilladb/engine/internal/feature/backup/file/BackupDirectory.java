@@ -50,7 +50,7 @@ public final class BackupDirectory {
     public static boolean isUnused(BackupPlace place) throws IOException {
         return place.list().stream()
                 .allMatch(name ->
-                        name.equals("lost+found") || (name.startsWith(".") && !name.equals(PlaceSurvey.OWNER_FILE)));
+                        name.equals("lost+found") || (name.startsWith(".") && !name.equals(RunHistory.OWNER_FILE)));
     }
 
     /** Whether one of the backups has this time or a later one. */
@@ -58,12 +58,11 @@ public final class BackupDirectory {
         return members.stream().anyMatch(member -> timeSeconds(member) >= timeMs / 1000);
     }
 
-    /** @param previous the newest backup of the directory, or null */
-    static String nameAfter(BackupPlace place, PlacedFile previous, BackupFile.Header header) {
+    static String nameAfter(BackupPlace place, long lastNumber, BackupFile.Header header) {
         return String.format(
                 Locale.ROOT,
                 "%06d-%s-%s%s.backup",
-                previous == null ? 1 : number(previous) + 1,
+                lastNumber + 1,
                 TIME.format(Instant.ofEpochMilli(header.timeMs())),
                 header.isIncremental() ? "incremental" : "full",
                 place instanceof DirectoryPlace ? "" : "-" + Long.toHexString(header.id()));
@@ -85,32 +84,19 @@ public final class BackupDirectory {
         return member.name().split("-", -1)[index];
     }
 
-    /**
-     * Returns at least one backup, the oldest first.
-     *
-     * @param notAfter later backups are omitted, with a precision of one second; may be null
-     */
-    public static List<PlacedFile> select(BackupLocation source, Instant notAfter) throws IOException {
-        if (source.isFile()) {
-            long timeSeconds = BackupFile.read(source.file()).info().time().getEpochSecond();
-            if (notAfter != null && timeSeconds > notAfter.getEpochSecond()) {
-                throw refused("The backup " + source + " was taken after " + notAfter + ": name an earlier one.");
-            }
-            return List.of(source.file());
-        }
-        List<PlacedFile> all = members(source.place());
+    /** Returns at least one backup, the oldest first. */
+    public static List<PlacedFile> select(BackupLocation source) throws IOException {
+        List<PlacedFile> all =
+                source.isFile() ? List.of(BackupFile.read(source.file()).path()) : members(source.place());
         if (all.isEmpty()) {
-            throw refused("The directory " + source
-                    + " does not exist, or contains no complete backup: check the path, or name a file.");
+            throw hasNoBackup(source);
         }
-        List<PlacedFile> selected = all.stream()
-                .filter(member -> notAfter == null || timeSeconds(member) <= notAfter.getEpochSecond())
-                .toList();
-        if (selected.isEmpty()) {
-            throw refused("All backups in " + source + " were taken after " + notAfter + ". The oldest one is "
-                    + all.get(0).name() + ".");
-        }
-        return selected;
+        return all;
+    }
+
+    static KeySpaceException hasNoBackup(BackupLocation source) {
+        return refused("The directory " + source
+                + " does not exist, or contains no complete backup: check the path, or name a file.");
     }
 
     static KeySpaceException refused(String message) {

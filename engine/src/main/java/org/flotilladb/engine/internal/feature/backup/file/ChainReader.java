@@ -16,7 +16,7 @@ public final class ChainReader implements Closeable {
     public ChainReader(BackupChain chain, Passphrase passphrase) {
         this.passphrase = passphrase;
         this.chain = chain;
-        this.entries = new EntryMerge(chain.files(), passphrase, 0);
+        this.entries = new EntryMerge(chain.files(), passphrase, file -> 0);
     }
 
     /** Moves to the next key. Returns false at the end. */

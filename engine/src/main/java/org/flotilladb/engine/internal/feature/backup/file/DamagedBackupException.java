@@ -14,6 +14,10 @@ public final class DamagedBackupException extends IOException {
         super("The file " + file + " " + problem + ".");
     }
 
+    DamagedBackupException(String message) {
+        super(message);
+    }
+
     DamagedBackupException ofLog() {
         isOfLog = true;
         return this;

@@ -6,12 +6,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.ToLongFunction;
 
 /** Finds the newest entry of each key in some files, which may be a deletion. Used by one thread. */
 final class EntryMerge implements Closeable {
     private final List<BackupFile> files;
     private final Passphrase passphrase;
-    private final long upToTs;
+    private final ToLongFunction<BackupFile> upToTs;
     private final List<EntryReader> readers = new ArrayList<>();
     private final PriorityQueue<EntryReader> byKey = new PriorityQueue<>(EntryReader::compare);
     private byte[] key;
@@ -21,9 +22,9 @@ final class EntryMerge implements Closeable {
 
     /**
      * @param files the newest first
-     * @param upToTs later entries of the log are skipped
+     * @param upToTs for each file of the log; its later entries are skipped
      */
-    EntryMerge(List<BackupFile> files, Passphrase passphrase, long upToTs) {
+    EntryMerge(List<BackupFile> files, Passphrase passphrase, ToLongFunction<BackupFile> upToTs) {
         this.files = files;
         this.passphrase = passphrase;
         this.upToTs = upToTs;
@@ -34,7 +35,8 @@ final class EntryMerge implements Closeable {
         // The files are opened here, so that close() releases them after a failure.
         while (readers.size() < files.size()) {
             BackupFile file = files.get(readers.size());
-            EntryReader reader = new EntryReader(file, passphrase.cipher(file), readers.size());
+            EntryReader reader =
+                    new EntryReader(file, passphrase.cipher(file), readers.size(), upToTs.applyAsLong(file));
             readers.add(reader);
             advance(reader);
         }
@@ -53,11 +55,8 @@ final class EntryMerge implements Closeable {
     }
 
     private void advance(EntryReader reader) throws IOException {
-        while (reader.next()) {
-            if (reader.commitTs() <= upToTs) {
-                byKey.add(reader);
-                return;
-            }
+        if (reader.next()) {
+            byKey.add(reader);
         }
     }
 

@@ -16,6 +16,7 @@ final class EntryReader implements Closeable {
     private final BlockReader in;
     private final boolean isOfLog;
     private final int age;
+    private final long upToTs;
     private byte[] key = {};
     private boolean isDeletion;
     private int unreadBytes;
@@ -24,13 +25,23 @@ final class EntryReader implements Closeable {
     private long signedTs;
 
     /** @param age the number of newer files in the merge */
-    EntryReader(BackupFile file, BlockCipher cipher, int age) throws IOException {
+    EntryReader(BackupFile file, BlockCipher cipher, int age, long upToTs) throws IOException {
+        this.upToTs = upToTs;
         this.in = new BlockReader(file, cipher);
         this.isOfLog = file.header().isOfLog();
         this.age = age;
     }
 
     boolean next() throws IOException {
+        while (readEntry()) {
+            if (commitTs() <= upToTs) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean readEntry() throws IOException {
         in.read(null, 0, unreadBytes);
         unreadBytes = 0;
         if (!in.hasMore()) {

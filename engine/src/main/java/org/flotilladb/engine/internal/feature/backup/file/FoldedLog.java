@@ -36,6 +36,7 @@ public final class FoldedLog implements Closeable {
 
     private final int mergedFiles;
     private int writtenRuns;
+    private long fetchedBytes;
 
     public FoldedLog(RestorePoint point, Passphrase passphrase, BackupListener listener) {
         this(point, passphrase, listener, MERGED_FILES);
@@ -50,7 +51,9 @@ public final class FoldedLog implements Closeable {
 
     /** Reads and checks the files. The workers fetch several at a time, because each takes round trips to a bucket. */
     public void read(Executor workers) throws IOException {
-        List<LogFile> log = point.log();
+        List<LogFile> log = point.log().stream()
+                .filter(file -> file.content() != LogFile.Content.EMPTY)
+                .toList();
         try {
             for (int first = 0, groups = 1; first < log.size(); first += mergedFiles, groups++) {
                 List<FutureTask<BackupFile>> copies =
@@ -60,6 +63,7 @@ public final class FoldedLog implements Closeable {
                 copies.forEach(workers::execute);
                 for (FutureTask<BackupFile> copy : copies) {
                     runs.add(0, await(copy));
+                    fetchedBytes += runs.get(0).sizeBytes();
                 }
                 mergeNewest(copies.size(), workers);
                 for (int rest = groups; rest % mergedFiles == 0; rest /= mergedFiles) {
@@ -113,7 +117,7 @@ public final class FoldedLog implements Closeable {
         List<BackupFile> inputs = runs.subList(0, count);
         String name = "run " + ++writtenRuns + " of the log";
         BackupFile.Header header = BackupFile.Header.ofLog(point.log().get(0), "", Lineage.UNKNOWN, null);
-        try (EntryMerge entries = new EntryMerge(inputs, passphrase, point.upToTs());
+        try (EntryMerge entries = new EntryMerge(inputs, passphrase, point::upToTs);
                 BackupPlace.NewFile run = temporary.create(name)) {
             EntryWriter out = new EntryWriter(run.content(), header, Passphrase.NONE, workers);
             while (entries.next()) {
@@ -126,6 +130,10 @@ public final class FoldedLog implements Closeable {
         inputs.forEach(input -> temporary.delete(input.path().name()));
         inputs.clear();
         runs.add(0, BackupFile.read(new PlacedFile(temporary, name)));
+    }
+
+    public long fetchedBytes() {
+        return fetchedBytes;
     }
 
     List<BackupFile> runs() {

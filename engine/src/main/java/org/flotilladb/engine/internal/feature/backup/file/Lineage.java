@@ -7,7 +7,7 @@ import java.io.IOException;
 /**
  * The part of a header that says where a backup comes from. Immutable.
  *
- * @param identity of the database; random, and 0 in the formats that have none
+ * @param identity of the run; random, and 0 in the formats that have none
  * @param serial grows with the backups of this database
  * @param originName the file from which the database was restored, or an empty text
  * @param originId the id in the header of that file
@@ -33,6 +33,6 @@ public record Lineage(long identity, long serial, String originName, long origin
     /** Empty if it is unknown. */
     String describe() {
         String origin = originName.isEmpty() ? "" : ", restored from " + originName;
-        return isKnown() ? "identity " + Long.toHexString(identity) + origin : "";
+        return isKnown() ? "run " + Long.toHexString(identity) + origin : "";
     }
 }

@@ -1,11 +1,14 @@
 package org.flotilladb.engine.internal.feature.backup.file;
 
+import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
@@ -19,12 +22,24 @@ import org.flotilladb.engine.keyspace.KeyHistory;
  * @param timeMs of {@code upToTs}, by the wall clock
  * @param position of {@code upToTs}, as users write it
  * @param isFirst whether the log begins here, at a backup
+ * @param isLast whether the run has ended in order. Such a file is its end mark
  */
-public record LogFile(long identity, long timeMs, long afterTs, String position, boolean isFirst) {
+public record LogFile(
+        long identity, long timeMs, long afterTs, String position, boolean isFirst, Content content, boolean isLast) {
+
+    public enum Content {
+        /** Rows or definitions may have changed. */
+        COMMITS,
+        /** The database has changed only its own records, such as statistics and jobs. */
+        IDLE,
+        /** The file has no entries, so a restore need not fetch it. */
+        EMPTY
+    }
+
     static final Pattern FOLDER = Pattern.compile("changes-([0-9a-f]{16})-(\\d{8})");
 
     private static final Pattern NAME = Pattern.compile(
-            "(\\d{8}T\\d{6}\\.\\d{3}Z)_([0-7][0-9a-f]{15})_([0-7][0-9a-f]{15}-[0-9a-f]{8})(_first)?\\.changes");
+            "(\\d{8}T\\d{6}\\.\\d{3}Z)_([0-7][0-9a-f]{15})_([0-7][0-9a-f]{15}-[0-9a-f]{8})(_first)?(?:_(idle|empty))?(_last)?\\.changes");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -39,7 +54,11 @@ public record LogFile(long identity, long timeMs, long afterTs, String position,
                             Instant.from(TIME.parse(parts.group(1))).toEpochMilli(),
                             HexFormat.fromHexDigitsToLong(parts.group(2)),
                             parts.group(3),
-                            parts.group(4) != null);
+                            parts.group(4) != null,
+                            parts.group(5) == null
+                                    ? Content.COMMITS
+                                    : Content.valueOf(parts.group(5).toUpperCase(Locale.ROOT)),
+                            parts.group(6) != null);
         } catch (DateTimeException e) {
             return null;
         }
@@ -65,7 +84,9 @@ public record LogFile(long identity, long timeMs, long afterTs, String position,
 
     public String name() {
         return TIME.format(Instant.ofEpochMilli(timeMs)) + "_" + HexFormat.of().toHexDigits(afterTs) + "_" + position
-                + (isFirst ? "_first" : "") + ".changes";
+                + (isFirst ? "_first" : "")
+                + (content == Content.COMMITS ? "" : "_" + content.name().toLowerCase(Locale.ROOT))
+                + (isLast ? "_last" : "") + ".changes";
     }
 
     public PlacedFile in(BackupPlace place) {
@@ -79,5 +100,34 @@ public record LogFile(long identity, long timeMs, long afterTs, String position,
                 && header.timeMs() == timeMs
                 && header.afterTs() == afterTs
                 && header.timestamp() == upToTs();
+    }
+
+    /** Another position of the same database. */
+    String positionOf(long timestamp) {
+        return HexFormat.of().toHexDigits(timestamp) + mark(position);
+    }
+
+    DamagedBackupException lacksPredecessor(BackupPlace place) {
+        String what =
+                isFirst ? "a backup that is missing" : "a file that is missing, whose name has _" + positionOf(afterTs);
+        return new DamagedBackupException(in(place), "follows " + what).ofLog();
+    }
+
+    /** The sum of {@link #fingerprint(byte[], long)} over the entries. */
+    public long fingerprint(BackupPlace place, Passphrase passphrase) throws IOException {
+        long sum = 0;
+        if (content != Content.EMPTY) {
+            BackupFile file = BackupFile.read(in(place));
+            try (EntryReader entries = new EntryReader(file, passphrase.cipher(file), 0, Long.MAX_VALUE)) {
+                while (entries.next()) {
+                    sum += fingerprint(entries.key(), entries.commitTs());
+                }
+            }
+        }
+        return sum;
+    }
+
+    public static long fingerprint(byte[] key, long commitTs) {
+        return new SplittableRandom(commitTs + ((long) Arrays.hashCode(key) << Integer.SIZE)).nextLong();
     }
 }

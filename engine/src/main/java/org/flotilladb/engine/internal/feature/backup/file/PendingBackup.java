@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
-import java.util.Objects;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
@@ -16,19 +15,20 @@ public final class PendingBackup implements Closeable {
     private static final String FORMER_NAME = "backup";
 
     private final BackupLocation target;
-    private final PlaceSurvey before;
+    private final RunHistory before;
     private final PlacedFile path;
     private final BackupPlace.NewFile file;
 
     /** @param before the place as it was before the snapshot; null if the target is a file */
-    public PendingBackup(BackupLocation target, PlaceSurvey before, BackupFile.Header header) throws IOException {
+    public PendingBackup(BackupLocation target, RunHistory before, BackupFile.Header header) throws IOException {
         this.target = target;
         this.before = before;
         if (target.isFile()) {
             path = target.file();
             checkReplaceable(path);
         } else {
-            path = new PlacedFile(target.place(), BackupDirectory.nameAfter(target.place(), before.last(), header));
+            path = new PlacedFile(
+                    target.place(), BackupDirectory.nameAfter(target.place(), before.lastNumber(), header));
         }
         this.file = target.place().create(path.name());
     }
@@ -58,15 +58,8 @@ public final class PendingBackup implements Closeable {
 
     /** Gives the complete file its name, which is durable on return. */
     public BackupFile publish() throws IOException {
-        if (before != null) {
-            PlaceSurvey now = PlaceSurvey.of(target.place());
-            if (!Objects.equals(now.last(), before.last())) {
-                throw overtaken();
-            }
-            if (now.owner() != before.owner()) {
-                throw BackupDirectory.refused(
-                        "Another database has taken over " + target + " during this backup: choose another place.");
-            }
+        if (before != null && new RunHistory(target.place()).lastNumber() > before.lastNumber()) {
+            throw overtaken();
         }
         try {
             file.publish();

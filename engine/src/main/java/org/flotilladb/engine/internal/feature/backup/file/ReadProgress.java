@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.feature.backup.file;
 
 import org.flotilladb.engine.backup.BackupListener;
 
-/** Tells a listener of the entries that were read. A restore renews its lease there, so no kind of entry goes uncounted. Used by one thread. */
+/** Tells a listener of the entries that were read. Used by one thread. */
 final class ReadProgress {
     private static final int REPORT_KEYS = 4096;
     private static final int REPORT_BYTES = 1 << 20;

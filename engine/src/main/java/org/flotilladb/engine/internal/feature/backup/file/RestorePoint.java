@@ -2,114 +2,134 @@ package org.flotilladb.engine.internal.feature.backup.file;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.flotilladb.engine.internal.feature.backup.file.BackupSeries.Backup;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
-import org.flotilladb.engine.keyspace.KeyHistory;
 
 /**
- * A state that a restore can create: a backup, and a part of the log that follows it. Immutable.
+ * A state that a restore can create: a backup, and the parts of the logs that follow it. Immutable.
  *
  * @param log the oldest file first
- * @param upToTs the later changes in the last file do not belong to it
- * @param omitsChanges whether the log has later changes of the database
- * @param note tells a user that the state is earlier than expected; otherwise empty
+ * @param line the run of the state and then its ancestors, each with the timestamp up to which its changes count
+ * @param note tells a user that the state may not be the expected one; otherwise empty
  */
-public record RestorePoint(
-        BackupChain chain, List<LogFile> log, long upToTs, long timeMs, boolean omitsChanges, String note) {
+public record RestorePoint(BackupChain chain, List<LogFile> log, Map<Long, Long> line, long timeMs, String note) {
 
     /** Chooses the newest state up to a time, which may be null. */
-    public static RestorePoint at(BackupLocation source, Instant notAfter) throws IOException {
-        List<PlacedFile> backups = BackupDirectory.select(source, notAfter);
-        BackupChain chain = BackupChain.endingWith(backups.get(backups.size() - 1));
+    public static RestorePoint at(BackupLocation source, Instant notAfter, long nowMs) throws IOException {
         if (source.isFile()) {
-            BackupFile.Header header = chain.newest().header();
-            boolean hasLog = hasLog(chain.newest());
-            String note = hasLog && notAfter != null ? "Name the directory instead of the file to use its log." : "";
-            return new RestorePoint(chain, List.of(), header.timestamp(), header.timeMs(), hasLog, note);
+            return ofFile(source.file(), notAfter);
         }
-        StoredLog log = new StoredLog(source.place());
-        long wantedMs = notAfter == null ? Long.MAX_VALUE : notAfter.toEpochMilli();
-        if (!log.isEmpty() && chain.newest().header().timeMs() > wantedMs && backups.size() > 1) {
-            // The backup is of the same second, and may have the error that the user wants to undo.
-            chain = BackupChain.endingWith(backups.get(backups.size() - 2));
+        RunHistory history = new RunHistory(source.place());
+        PlacedFile last = history.backups().last();
+        if (last == null) {
+            throw BackupDirectory.hasNoBackup(source);
+        } else if (notAfter != null) {
+            return new Timeline(history).at(notAfter.toEpochMilli(), nowMs);
+        } else if (history.backups().newest() == null || BackupDirectory.number(last) > history.markedNumber()) {
+            // Throws for a damaged file, whose state may be the newest one.
+            BackupFile.read(last);
         }
-        return atTime(chain, log.after(chain.newest()), wantedMs);
+        long run = history.database();
+        String moved = history.movedTo(run);
+        return endOf(history, run)
+                .noting(
+                        moved.isEmpty()
+                                ? ""
+                                : "The database has moved its backups to " + moved + ", which has its later commits.");
     }
 
-    private static boolean hasLog(BackupFile backup) {
-        try {
-            if (!BackupDirectory.isMemberName(backup.path().name())) {
-                return false;
-            }
-            StoredLog.Stretch log = new StoredLog(backup.path().place()).after(backup);
-            return log.hasMore() || !log.files().isEmpty();
-        } catch (IOException e) {
-            // The right to read one file includes no listing.
-            return true;
+    private static RestorePoint ofFile(PlacedFile file, Instant notAfter) throws IOException {
+        BackupChain chain = BackupChain.endingWith(file);
+        BackupFile.Header header = chain.newest().header();
+        if (notAfter != null && header.timeMs() / 1000 > notAfter.getEpochSecond()) {
+            throw BackupDirectory.refused(
+                    "The backup " + file + " was taken after " + notAfter + ": name an earlier one.");
         }
+        boolean isMember = BackupDirectory.isMemberName(file.name());
+        long timestamp = isMember && header.timestamp() == 0 ? BackupDirectory.number(file) : header.timestamp();
+        String note = isMember && notAfter != null ? "Name the directory instead of the file to use its log." : "";
+        return new RestorePoint(
+                chain, List.of(), Map.of(header.lineage().identity(), timestamp), header.timeMs(), note);
     }
 
-    private static RestorePoint atTime(BackupChain chain, StoredLog.Stretch log, long wantedMs) throws IOException {
-        List<LogFile> files = log.files();
-        long reachedTs = chain.newest().header().timestamp();
-        long reachedMs = chain.newest().header().timeMs();
-        for (int i = 0; i < files.size(); i++) {
-            LogFile file = files.get(i);
-            if (file.timeMs() >= wantedMs) {
-                // After a long stop, the time in timestamps is behind the clock. The larger distance errs towards the
-                // past.
-                long behindMs = Math.max(
-                        reachedMs - KeyHistory.timeMs(reachedTs), file.timeMs() - KeyHistory.timeMs(file.upToTs()));
-                long upToTs = Math.max(reachedTs, Math.min(file.upToTs(), KeyHistory.lastOf(wantedMs - behindMs)));
-                return new RestorePoint(
-                        chain, files.subList(0, i + 1), upToTs, Math.max(wantedMs, reachedMs), true, "");
-            }
-            reachedTs = file.upToTs();
-            reachedMs = file.timeMs();
-        }
-        if (log.missing() != null && reachedMs < wantedMs) {
-            throw log.missing();
-        }
-        boolean isShort = log.hasMore() || (!files.isEmpty() && wantedMs != Long.MAX_VALUE);
-        String note = isShort && reachedMs < wantedMs
-                ? "The log of this backup ends at " + Instant.ofEpochMilli(reachedMs)
-                        + ", so later commits are not restored."
-                : "";
-        return new RestorePoint(chain, files, reachedTs, reachedMs, log.hasMore(), note);
+    public static RestorePoint endOf(RunHistory history, long run) throws IOException {
+        RunHistory.RunEnd end = history.end(run);
+        return of(history, run, end.timestamp(), end.timeMs());
     }
 
-    /** Chooses the state at a result of {@code FLOTILLA_POSITION()}. */
-    public static RestorePoint atPosition(BackupLocation source, String position) throws IOException {
-        long wantedTs = LogFile.timestamp(position);
-        String mark = LogFile.mark(position);
-        List<PlacedFile> backups = BackupDirectory.select(source, null);
-        StoredLog stored = new StoredLog(source.place());
-        for (int i = backups.size() - 1; i >= 0 && !stored.isEmpty(); i--) {
-            BackupFile backup = BackupFile.read(backups.get(i));
-            if (backup.header().timestamp() > wantedTs) {
-                continue;
-            }
-            StoredLog.Stretch log = stored.after(backup);
-            for (int count = 1; count <= log.files().size(); count++) {
-                LogFile file = log.files().get(count - 1);
-                if (file.upToTs() >= wantedTs && file.position().endsWith(mark)) {
-                    long timeMs = file.timeMs() - (KeyHistory.timeMs(file.upToTs()) - KeyHistory.timeMs(wantedTs));
-                    return new RestorePoint(
-                            BackupChain.endingWith(backup.path()),
-                            log.files().subList(0, count),
-                            wantedTs,
-                            timeMs,
-                            true,
-                            "");
+    /** Goes back through the ancestors of a run until one has a backup. */
+    static RestorePoint of(RunHistory history, long run, long timestamp, long timeMs) throws IOException {
+        Map<Long, Long> line = history.line(run, timestamp);
+        List<LogFile> log = new ArrayList<>();
+        for (long each : line.keySet()) {
+            long upToTs = line.get(each);
+            Backup base = history.backupOf(
+                    each, backup -> backup.isExact() ? backup.timestamp() <= upToTs : backup.timestamp() == upToTs);
+            RunMark origin = history.origin(each);
+            long reachedTs = base != null ? base.timestamp() : origin != null ? origin.startTs() : upToTs;
+            List<LogFile> files = history.log().path(each, reachedTs, upToTs);
+            for (LogFile file : files) {
+                if (file.afterTs() > reachedTs) {
+                    throw file.lacksPredecessor(history.place());
                 }
+                reachedTs = file.upToTs();
             }
-            if (log.missing() != null) {
-                throw log.missing();
+            log.addAll(0, files);
+            if (reachedTs < upToTs) {
+                break;
+            } else if (base != null) {
+                return new RestorePoint(BackupChain.endingWith(base.path()), log, line, timeMs, "");
             }
-            break;
         }
-        throw BackupDirectory.refused("The log in " + source + " does not have the position " + position
-                + ". It may be too new, or of another database: --list shows the covered times.");
+        throw new DamagedBackupException("The run " + Long.toHexString(run) + " has no backup in " + history.place()
+                        + ", and the state at which it began is not there.")
+                .ofLog();
+    }
+
+    RestorePoint noting(String text) {
+        return new RestorePoint(chain, log, line, timeMs, text.strip());
+    }
+
+    public long run() {
+        return line.keySet().iterator().next();
+    }
+
+    public long timestamp() {
+        return line.get(run());
+    }
+
+    public BackupPlace place() {
+        return chain.newest().path().place();
+    }
+
+    /** Whether the backup belongs to the history of its place, and is not a file with a name of the user. */
+    public boolean isInHistory() {
+        return BackupDirectory.isMemberName(chain.newest().path().name());
+    }
+
+    /** The later entries of a file do not belong to the state. */
+    long upToTs(BackupFile file) {
+        long of = file.header().lineage().identity();
+        return of != 0 && (of == run() || HistoryRule.PARENT_LOG_ENDS_AT_THE_FORK.holds())
+                ? line.get(of)
+                : Long.MAX_VALUE;
+    }
+
+    /**
+     * Makes this state the database, and abandons all other runs.
+     *
+     * @param nextRun this one, which may then go on; or a new one that begins here
+     */
+    public void choose(long nextRun, long nowMs) throws IOException {
+        RunMark mark = RunMark.of(RunMark.Kind.CHOSEN, nextRun, timestamp() + 1, nowMs);
+        new RunHistory(place())
+                .add(
+                        nextRun == run() ? mark : mark.from(run(), timestamp()),
+                        chain.newest().header().database());
     }
 }

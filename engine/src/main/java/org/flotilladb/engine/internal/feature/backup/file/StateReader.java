@@ -18,7 +18,7 @@ public final class StateReader implements Closeable {
 
     public StateReader(BackupChain chain, Passphrase passphrase, FoldedLog log, String phase, BackupListener listener) {
         this.backup = new ChainReader(chain, passphrase);
-        this.changes = new EntryMerge(log.runs(), Passphrase.NONE, Long.MAX_VALUE);
+        this.changes = new EntryMerge(log.runs(), Passphrase.NONE, file -> Long.MAX_VALUE);
         long changedKeys =
                 log.runs().stream().mapToLong(run -> run.trailer().entries()).sum();
         this.progress = new ReadProgress(phase, chain.newest().trailer().keys() + changedKeys, listener);

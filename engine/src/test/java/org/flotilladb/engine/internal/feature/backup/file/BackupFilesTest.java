@@ -56,9 +56,12 @@ class BackupFilesTest {
     /** Each backup is a minute after the previous one. */
     private Path backup() throws IOException {
         timeMs += 60_000;
-        PlaceSurvey before = PlaceSurvey.of(place().place());
-        BackupChain parent = before.last() == null ? BackupChain.EMPTY : BackupChain.endingWith(before.last());
-        BackupFile.Header header = header(parent, passphrase.sealAfter(before.newest()));
+        RunHistory before = new RunHistory(place().place());
+        BackupChain parent = before.backups().last() == null
+                ? BackupChain.EMPTY
+                : BackupChain.endingWith(before.backups().last());
+        BackupFile.Header header =
+                header(parent, passphrase.sealAfter(before.backups().newest()));
         try (PendingBackup pending = new PendingBackup(place(), before, header);
                 BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, Runnable::run)) {
             for (Map.Entry<String, byte[]> each : keys.entrySet()) {
@@ -242,16 +245,23 @@ class BackupFilesTest {
     @Test
     void timeSelectsTheBackupsUpToIt() throws IOException {
         List<PlacedFile> files = List.of(placed(backup()), placed(backup()), placed(backup()));
-        assertEquals(files, BackupDirectory.select(place(), null));
-        assertEquals(files.subList(0, 2), BackupDirectory.select(place(), Instant.ofEpochSecond(120)));
-        assertEquals(files.subList(0, 1), BackupDirectory.select(place(), Instant.ofEpochSecond(119)));
-        assertThrows(KeySpaceException.class, () -> BackupDirectory.select(place(), Instant.ofEpochSecond(59)));
+        assertEquals(files, BackupDirectory.select(place()));
+        assertEquals(files.get(1), backupAt(120));
+        assertEquals(files.get(0), backupAt(119));
+        assertThrows(KeySpaceException.class, () -> backupAt(59));
+    }
+
+    private PlacedFile backupAt(long seconds) throws IOException {
+        return RestorePoint.at(place(), Instant.ofEpochSecond(seconds), timeMs)
+                .chain()
+                .newest()
+                .path();
     }
 
     @Test
     void concurrentBackupLosesItsFile() throws IOException {
         try (PendingBackup first =
-                new PendingBackup(place(), PlaceSurvey.of(place().place()), header(BackupChain.EMPTY, null))) {
+                new PendingBackup(place(), new RunHistory(place().place()), header(BackupChain.EMPTY, null))) {
             first.begin();
             assertEquals(List.of(placed(backup()).name()), place().place().list());
             assertThrows(KeySpaceException.class, first::publish);

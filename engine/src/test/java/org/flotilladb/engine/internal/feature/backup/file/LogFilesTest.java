@@ -89,7 +89,7 @@ class LogFilesTest {
     }
 
     private void backUp() throws IOException {
-        PlaceSurvey before = PlaceSurvey.of(place);
+        RunHistory before = new RunHistory(place);
         BackupFile.Header header = BackupFile.Header.after(BackupChain.EMPTY, "main", timeMs, nowTs(), LINEAGE, seal);
         try (PendingBackup pending = new PendingBackup(BackupLocation.of(place), before, header);
                 BackupWriter writer =
@@ -105,7 +105,8 @@ class LogFilesTest {
 
     /** Writes a file that the database does not record, like that of a leader which is being replaced. */
     private LogFile write() throws IOException {
-        LogFile name = new LogFile(LINEAGE.identity(), timeMs, loggedTs, position(nowTs()), isFirst);
+        LogFile name = new LogFile(
+                LINEAGE.identity(), timeMs, loggedTs, position(nowTs()), isFirst, LogFile.Content.COMMITS, false);
         try (BackupPlace.NewFile file = name.in(place).place().create(name.name())) {
             EntryWriter out = new EntryWriter(
                     file.content(), BackupFile.Header.ofLog(name, "main", LINEAGE, seal), passphrase, Runnable::run);
@@ -141,7 +142,8 @@ class LogFilesTest {
     }
 
     private RestorePoint at(Long wantedMs) throws IOException {
-        return RestorePoint.at(BackupLocation.of(place), wantedMs == null ? null : Instant.ofEpochMilli(wantedMs));
+        return RestorePoint.at(
+                BackupLocation.of(place), wantedMs == null ? null : Instant.ofEpochMilli(wantedMs), timeMs);
     }
 
     private Map<String, String> read(RestorePoint point) throws IOException {
@@ -157,12 +159,17 @@ class LogFilesTest {
         return found;
     }
 
+    private boolean isNewest(RestorePoint point) throws IOException {
+        return new RunHistory(place).isNewest(point.run(), point.timestamp());
+    }
+
     private Path path(int index) {
         return Path.of(files.get(index).in(place).toString());
     }
 
     private List<LogCoverage> coverage() throws IOException {
-        return List.copyOf(new TreeMap<>(new StoredLog(place).coverage()).values());
+        return new TreeMap<>(new Timeline(new RunHistory(place)).coverage())
+                .values().stream().flatMap(List::stream).toList();
     }
 
     @Test
@@ -176,13 +183,13 @@ class LogFilesTest {
         log(35);
 
         assertEquals(keys, read(at(null)), "seed " + SEED);
-        assertFalse(at(null).omitsChanges());
+        assertTrue(isNewest(at(null)));
         for (int i = 0; i < 8; i++) {
             long wantedMs = firstMs + random.nextInt(i < 4 ? 50_000 : (int) (timeMs - firstMs));
             Map<String, String> expected = states.floorEntry(wantedMs).getValue();
             assertEquals(expected, read(at(wantedMs)), "seed " + SEED);
             String position = position(KeyHistory.lastOf(wantedMs));
-            assertEquals(expected, read(RestorePoint.atPosition(BackupLocation.of(place), position)), "seed " + SEED);
+            assertEquals(expected, read(new Timeline(new RunHistory(place)).at(position)), "seed " + SEED);
         }
         assertTrue(coverage().stream()
                 .allMatch(each -> each.gapUntil() == null && each.problem().isEmpty()));
@@ -237,8 +244,7 @@ class LogFilesTest {
         change(3);
         backUp();
         log(1);
-        retention.deleteOld(place);
-        retention.deleteOldLog(place);
+        retention.deleteOld(new RunHistory(place));
 
         assertFalse(Files.exists(path(2)));
         assertEquals(
@@ -295,7 +301,7 @@ class LogFilesTest {
         assertEquals(Instant.ofEpochMilli(endMs + 30_000), coverage().get(0).gapUntil());
         assertThrows(
                 KeySpaceException.class,
-                () -> RestorePoint.atPosition(BackupLocation.of(place), position(KeyHistory.lastOf(endMs + 5000))));
+                () -> new Timeline(new RunHistory(place)).at(position(KeyHistory.lastOf(endMs + 5000))));
     }
 
     @Test
@@ -303,7 +309,7 @@ class LogFilesTest {
         begin();
         log(1);
         String foreign = position(nowTs()).replace("-0000abcd", "-1111abcd");
-        assertThrows(KeySpaceException.class, () -> RestorePoint.atPosition(BackupLocation.of(place), foreign));
+        assertThrows(KeySpaceException.class, () -> new Timeline(new RunHistory(place)).at(foreign));
     }
 
     @Test
@@ -314,8 +320,7 @@ class LogFilesTest {
         backUp();
         log(2);
         BackupRetention retention = new BackupRetention(1, 1, 0);
-        retention.deleteOld(place);
-        retention.deleteOldLog(place);
+        retention.deleteOld(new RunHistory(place));
 
         assertEquals(keys, read(at(null)));
         assertEquals(
@@ -325,7 +330,6 @@ class LogFilesTest {
                         .toList());
         assertFalse(Files.exists(path(0).getParent()), "the folder of the day before");
         PlacedFile backup = BackupDirectory.members(place).get(0);
-        assertTrue(
-                RestorePoint.at(new BackupLocation(place, backup.name()), null).omitsChanges());
+        assertFalse(isNewest(RestorePoint.at(new BackupLocation(place, backup.name()), null, timeMs)));
     }
 }

@@ -1,0 +1,127 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.engine.backup.RestoreSource.Mode;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
+import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.slf4j.LoggerFactory;
+
+/** Applies BACKUPS, RESTORE_FROM and COPY to a database. A repetition changes nothing. Used by one thread. */
+public final class StartedDatabase {
+    private final RestoreSource start;
+    private final BackupSource database;
+
+    private StartedDatabase(RestoreSource start, KeySpace keySpace, String name, BackupClock clock) {
+        this.start = start;
+        this.database = BackupSource.of(keySpace, new DatabaseDirectory(keySpace).number(name), name, clock);
+    }
+
+    /** Returns a warning, or null. */
+    public static String start(RestoreSource source, RestoreTarget target, BackupClock clock) throws SQLException {
+        boolean isEmpty = !new FirstRestore(source, target, clock).run();
+        String warning = BackupErrors.converted(
+                source.location(),
+                () -> new StartedDatabase(source, target.keySpace(), target.database(), clock).apply());
+        if (warning == null && isEmpty) {
+            warning = "The database " + target.database() + " is new and empty, because there is no backup in "
+                    + BackupPaths.place(source.location()) + ".";
+        }
+        if (warning != null) {
+            // A connection pool discards the warnings of its connections.
+            LoggerFactory.getLogger(StartedDatabase.class).warn("{}", warning);
+        }
+        return warning;
+    }
+
+    private String apply() throws IOException, SQLException {
+        BackupPlace place = BackupPaths.place(start.location());
+        BackupSchedule schedule = database.schedule();
+        boolean writesThere = schedule != null && schedule.place().isSameAs(place);
+        String missed = checkNotMissed();
+        if (start.mode() == Mode.COPY) {
+            return becomeCopy(writesThere)
+                    ? "The database " + database.name() + " is now a copy: its backups to " + place
+                            + " have ended, and its scheduled statements are paused."
+                    : missed;
+        } else if (start.mode() == Mode.HOME && !writesThere) {
+            long nowMs = database.nowMs().getAsLong();
+            ScheduleFunctions.store(
+                    database,
+                    before -> before == null
+                            ? BackupSchedule.byDefault(place, nowMs)
+                            : before.at(place).since(nowMs).after(before));
+        }
+        if (missed != null || schedule == null || writesThere) {
+            return missed;
+        }
+        return start.mode() == Mode.HOME
+                ? "The backups of " + database.name() + " move from " + schedule.directory() + " to " + place
+                        + ", as BACKUPS says."
+                : "The backups of " + database.name() + " go to " + schedule.directory() + ", but RESTORE_FROM names "
+                        + place + ". A start without data would not find them.";
+    }
+
+    /** The directory may be a clone of that of the original, or the result of a restore that could still succeed it. */
+    private boolean becomeCopy(boolean writesThere) throws SQLException {
+        database.ownership(false).change((transaction, identity) -> {
+            if (writesThere) {
+                transaction.put(CatalogKeys.schedulesPaused(database.id()), StoredNumber.toBytes(1));
+            }
+            return writesThere
+                    ? identity.ofTwin()
+                    : identity.withRights(DatabaseIdentity.Claim.NONE, identity.granted());
+        });
+        if (writesThere) {
+            ScheduleFunctions.store(database, before -> null);
+        }
+        return writesThere;
+    }
+
+    /**
+     * A client may have created the database before any node knew of its restore.
+     *
+     * @return a warning if the database began empty and has taken no backup, although the source has one; otherwise null
+     */
+    private String checkNotMissed() throws SQLException {
+        DatabaseIdentity identity = database.ownership(true).identity();
+        if (identity.predatesIdentities()
+                || identity.lineage().serial() > 0
+                || !identity.lineage().originName().isEmpty()
+                || !identity.granted().isEmpty()) {
+            return null;
+        }
+        try {
+            return BackupErrors.converted(start.location(), () -> {
+                BackupLocation location = BackupPaths.locate(start.location());
+                BackupFile newest = location.isFile()
+                        ? BackupFile.read(location.file())
+                        : new RunHistory(location.place()).backups().newest();
+                if (newest == null
+                        || newest.header().lineage().identity()
+                                == database.ownership(true).identity().id()) {
+                    return null;
+                }
+                throw BackupErrors.refused(
+                        "The database " + database.name()
+                                + " cannot be restored: it exists, but began empty and lacks the data of "
+                                + newest.path()
+                                + ". Drop it or remove its directory, and connect again. To keep it, name another place or none.");
+            });
+        } catch (SQLException e) {
+            if (start.isRequired() || (start.mode() == Mode.HOME && e.getCause() instanceof KeySpaceException)) {
+                throw e;
+            }
+            return e.getMessage();
+        }
+    }
+}

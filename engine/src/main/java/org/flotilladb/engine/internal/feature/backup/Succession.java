@@ -1,0 +1,300 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.backup.RestoreSource.Mode;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.feature.backup.DatabaseIdentity.Claim;
+import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
+import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
+import org.flotilladb.engine.internal.feature.backup.file.RunMark;
+import org.flotilladb.engine.internal.feature.backup.file.RunMark.Kind;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.job.JobSchedule;
+import org.flotilladb.engine.keyspace.KeyHistory;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+
+/**
+ * Decides what a restored database is to its original, and publishes it as that. See "What a restored database becomes" in
+ * docs/internals/backup-format.md. Used by one thread.
+ */
+final class Succession {
+    private static final long POLL_NS = 2_000_000_000L;
+
+    private final RestorePoint point;
+    private final RestoreTarget target;
+    private final RestoredValues values;
+    private final BackupClock clock;
+    private final BackupListener listener;
+    private final Set<String> notes = new LinkedHashSet<>();
+
+    /** Null for the command, which leaves the succession to the first backup of the new database. */
+    private final Mode mode;
+
+    /** The database with the name of the target, or null. */
+    private final BackupSource former;
+
+    /** The runs that had not ended before the load; null if the new database cannot be the successor. */
+    private final Map<Long, Long> openEnds;
+
+    private final long surveyedNs;
+
+    /** The original has stored more since the restore has chosen its state, and has ended. */
+    static final class OutdatedException extends SQLException {
+        private static final long serialVersionUID = 1L;
+
+        OutdatedException(BackupPlace place) {
+            super(
+                    "The newest state in " + place + " has changed during the restore: start again.",
+                    FailureKind.REFUSED.sqlState());
+        }
+    }
+
+    Succession(
+            RestorePoint point,
+            RestoredValues values,
+            RestoreTarget target,
+            Mode mode,
+            BackupClock clock,
+            BackupListener listener)
+            throws IOException {
+        this.point = point;
+        this.values = values;
+        this.target = target;
+        this.mode = mode;
+        this.clock = clock;
+        this.listener = listener;
+        long number = new DatabaseDirectory(target.keySpace()).number(target.database());
+        this.former = number == 0 ? null : BackupSource.of(target.keySpace(), number, target.database(), clock);
+        String original = point.chain().newest().header().database();
+        if (mode == Mode.HOME && !original.equals(target.database())) {
+            throw BackupErrors.refused(
+                    point.place() + " has the backups of the database " + original + ", not of " + target.database()
+                            + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
+        }
+        this.openEnds =
+                mode != Mode.COPY && point.isInHistory() && original.equals(target.database()) ? survey() : null;
+        this.surveyedNs = clock.nanoTime().getAsLong();
+    }
+
+    private Map<Long, Long> survey() throws IOException {
+        try {
+            return new RunHistory(point.place()).openEnds();
+        } catch (IOException e) {
+            if (mode == Mode.HOME || !point.log().isEmpty()) {
+                throw e;
+            }
+            // The right to read one file includes no listing.
+            return null;
+        }
+    }
+
+    /** Returns the number of the database that a restore may replace with its data, because they are in this place; or 0 if there is none. */
+    long replaceable() throws IOException, SQLException {
+        if (former != null && !(target.keySpace().allowsBackupRuns() && isOfThisPlace())) {
+            throw BackupErrors.refused("The database " + target.database()
+                    + " is not replaced, because its present state could not be restored again. "
+                    + (target.keySpace().allowsBackupRuns()
+                            ? "It does not keep its backups in " + point.place() + ": check the place and the URL."
+                            : "Finish the upgrade of all nodes."));
+        }
+        return former == null ? 0 : former.id();
+    }
+
+    private boolean isOfThisPlace() throws IOException {
+        return former != null
+                && point.isInHistory()
+                && new RunHistory(point.place())
+                        .writers()
+                        .contains(former.ownership(true).identity().id());
+    }
+
+    /** Waits until the original has been silent long enough. Returns whether the restored state is still its newest one. */
+    private boolean followsOriginal(boolean wasNewest) throws IOException, SQLException {
+        long patienceNs = values.schedule() == null || !HistoryRule.PARENT_IS_SILENT.holds()
+                ? 0
+                : 1_000_000 * values.schedule().patienceMs();
+        while (openEnds != null) {
+            boolean hasWaited = clock.nanoTime().getAsLong() - surveyedNs >= patienceNs;
+            RunHistory history = new RunHistory(point.place());
+            Map<Long, Long> open = history.openEnds();
+            boolean isNewest = history.isNewest(point.run(), point.timestamp());
+            boolean isSilent = openEnds.entrySet().containsAll(open.entrySet());
+            if (!isNewest && !wasNewest) {
+                break;
+            } else if (!isSilent && patienceNs > 0) {
+                String runs = open.keySet().stream().map(Long::toHexString).collect(Collectors.joining(" or "));
+                String writer = "Another database " + target.database() + " still writes to " + point.place()
+                        + ", as the run " + runs + ".";
+                if (mode == Mode.HOME) {
+                    throw BackupErrors.refused(writer + " End it first, or start a copy with COPY=TRUE or --copy.");
+                }
+                notes.add(writer + " So the restored one is a copy.");
+                break;
+            } else if (hasWaited || open.isEmpty()) {
+                if (!isNewest) {
+                    throw new OutdatedException(point.place());
+                }
+                return true;
+            }
+            listener.progress("Checking that the original has ended", 0, 0, 0);
+            clock.pause(POLL_NS);
+        }
+        return false;
+    }
+
+    /**
+     * @param wasNewest whether a start has asked for the newest state of a place
+     * @param logBytes the size of the changes since the backup
+     */
+    void publish(StagedDatabase staged, boolean wasNewest, long logBytes) throws IOException, SQLException {
+        BackupSource restored = BackupSource.of(target.keySpace(), staged.number(), target.database(), clock);
+        boolean goesBack = isOfThisPlace();
+        boolean follows = !goesBack && followsOriginal(wasNewest);
+        BackupSchedule schedule = nextSchedule();
+        boolean writesHere =
+                schedule != null && point.isInHistory() && schedule.place().isSameAs(point.place());
+        boolean succeeds = follows && (schedule == null ? mode != null : writesHere);
+        BackupFile base = point.chain().newest();
+        boolean continuesLog = (succeeds || goesBack)
+                && writesHere
+                && schedule.hasLog()
+                && base.header().timestamp() != 0;
+        LogState formerLog = goesBack ? saveFormer(writesHere, staged.replacesData()) : null;
+        if (succeeds) {
+            SavedSettings.apply(restored, listener);
+        }
+        if (continuesLog) {
+            beginHistory(restored);
+        }
+        DatabaseIdentity identity = DatabaseIdentity.restoredFrom(base, target);
+        Claim claim = claim(restored, identity.id(), goesBack, follows, writesHere ? null : schedule);
+        staged.publish(transaction -> {
+            long id = restored.id();
+            transaction.put(
+                    CatalogKeys.identity(id), identity.withRights(claim, "").toBytes());
+            transaction.delete(CatalogKeys.backupSchedule(id));
+            if (schedule != null) {
+                transaction.put(CatalogKeys.backupSchedule(id), schedule.toBytes());
+            }
+            if (schedule != null && (writesHere || former == null)) {
+                // With a last backup in the state, a place that is gone counts as vanished.
+                transaction.put(
+                        CatalogKeys.backupScheduleState(id),
+                        ScheduleState.NEW.succeeded(base.info()).toBytes());
+            }
+            if (continuesLog) {
+                RunMark mark = claim.mark();
+                LogState.ofNewRun(mark.run(), base.info().isEncrypted(), mark.startTs(), mark.timeMs(), logBytes)
+                        .store(transaction, id);
+            }
+            values.endJobs(transaction, id, succeeds, notes);
+            pauseOrNote(transaction, id, succeeds || goesBack);
+        });
+        new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {
+            noteFailure("The last commits of the replaced database are not stored.", () -> endLog(formerLog));
+        });
+        if (claim.place().equals(point.place().toString()) && (goesBack || writesHere)) {
+            noteFailure(
+                    "The place does not know the new database yet.",
+                    () -> restored.ownership(false).require(new RunHistory(point.place()), true));
+        } else if (schedule != null && former == null) {
+            notes.add("The restored database has the schedule of its original, but is not its successor in "
+                    + schedule.directory() + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
+        }
+        notes.forEach(listener::note);
+    }
+
+    /** A database keeps its schedule when a restore replaces it. Null for none. */
+    private BackupSchedule nextSchedule() {
+        BackupSchedule original = values.schedule();
+        if (mode == Mode.HOME) {
+            return original == null
+                    ? BackupSchedule.byDefault(point.place(), clock.nowMs().getAsLong())
+                    : original.at(point.place());
+        } else if (mode == Mode.EITHER
+                && point.chain().newest().header().database().equals(target.database())) {
+            return original;
+        }
+        BackupSchedule kept = former == null ? null : former.schedule();
+        if (kept == null && original != null && mode != Mode.COPY) {
+            notes.add(
+                    "The restored database has no schedule for backups. If it takes the place of its original, open it with BACKUPS, or call FLOTILLA_SCHEDULE_BACKUP.");
+        }
+        return kept;
+    }
+
+    /** @param elsewhere the schedule if it has another place than the restored state; otherwise null */
+    private Claim claim(BackupSource restored, long run, boolean goesBack, boolean follows, BackupSchedule elsewhere) {
+        long formerRun = former == null ? 0 : former.ownership(true).identity().id();
+        if (former != null && elsewhere != null) {
+            return new Claim(elsewhere.directory(), restored.mark(Kind.CHOSEN, run), formerRun);
+        }
+        RunMark mark = restored.mark(goesBack ? Kind.CHOSEN : Kind.FOLLOWS, run).from(point.run(), point.timestamp());
+        return goesBack || follows ? new Claim(point.place().toString(), mark, goesBack ? formerRun : 0) : Claim.NONE;
+    }
+
+    /** After a read of changes the leaders list the changed keys, so the first file of the log needs no scan. */
+    private void beginHistory(BackupSource restored) {
+        KeyHistory history = target.keySpace().history();
+        long afterTs = history.now();
+        history.hold(CatalogKeys.backupLogState(restored.id()), afterTs);
+        history.changes(CatalogKeys.all(restored.id()), afterTs, history.now(), false, page -> {});
+    }
+
+    private void pauseOrNote(KeyTransaction transaction, long id, boolean continues) {
+        for (JobSchedule each : JobSchedule.all(transaction, id)) {
+            if (!continues) {
+                transaction.put(CatalogKeys.schedulesPaused(id), StoredNumber.toBytes(1));
+            }
+            String fate = JobSchedule.arePaused(transaction, id)
+                    ? "is paused until CALL FLOTILLA_RESUME_SCHEDULES()"
+                    : "continues in the restored database";
+            notes.add("The schedule '" + each.name() + "' " + fate + ": " + each.sql());
+        }
+    }
+
+    /** Returns the log that will store the last commits of the replaced database. Without one, it takes a backup and returns null. */
+    private LogState saveFormer(boolean writesHere, boolean hasData) throws IOException, SQLException {
+        former.ownership(false).require(new RunHistory(point.place()), true);
+        LogState log = writesHere ? former.transactions().read(reader -> LogState.find(reader, former.id())) : null;
+        if (hasData && (log == null || !log.error().isEmpty())) {
+            BackupInfo saved = new BackupJob(former, 0, listener)
+                    .runScheduled(null, point.place(), DatabaseBackups.DEFAULT_THREADS);
+            notes.add("The replaced database is in " + saved.file() + ", without the commits after its start.");
+        }
+        return log;
+    }
+
+    private LogState endLog(LogState log) throws IOException {
+        if (log == null) {
+            return null;
+        }
+        try (LogAppend append = new LogAppend(former, Passphrase.ofProcess(), new RunHistory(point.place()), true)) {
+            return append.run(log, 0, () -> false);
+        }
+    }
+
+    /** The new database is in use by now, so the restore has not failed. */
+    private void noteFailure(String consequence, BackupErrors.Work<?> work) {
+        try {
+            BackupErrors.converted(point.place(), work);
+        } catch (SQLException e) {
+            notes.add(consequence + " " + e.getMessage());
+        }
+    }
+}
