@@ -13,7 +13,7 @@ import java.util.List;
 
 /** A user outside the application, with one connection that it opens again only when it must. Thread-safe. */
 final class Client {
-    private final String url;
+    final String url;
     private final String user;
     private volatile String password;
     private Connection connection;

@@ -6,7 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** What can happen to the application. Two events may run at once, each on its own thread and with its own random numbers. */
 final class Events {
@@ -161,6 +164,61 @@ final class Events {
                 narrator.accept(
                         "the commits of %.1f s are lost".formatted(ledger.acceptRestored(audit.tokens(), lostNs)));
             }
+        } finally {
+            reporter.pause.unlock();
+        }
+    }
+
+    void startCopy(String place) throws Exception {
+        String url = "jdbc:flotilla:file:"
+                + Files.createTempDirectory(folder, "staging").resolve("main") + ";BACKUPS=" + place;
+        String refusal = fleet.flotilla("shell", url, "-c", "SELECT 1");
+        require(refusal.contains("still writes"), "a second production has answered " + refusal);
+        String copy = fleet.flotilla(
+                "shell", url + ";COPY=TRUE", "-c", "DELETE FROM shipments; SELECT LAST_STATE FROM FLOTILLA.SCHEDULES");
+        require(copy.startsWith("0") && copy.endsWith("PAUSED"), "the copy has answered " + copy);
+    }
+
+    void goBack(Random random, String place) throws Exception {
+        long keptNs = System.nanoTime();
+        String position = admin.value("SELECT FLOTILLA_POSITION()");
+        admin.run("DELETE FROM shipments");
+        last(random, 15, 25);
+        replace(random, place, position, keptNs);
+    }
+
+    /** The application takes orders on the older state, until the operator brings the newer one back. */
+    void returnToOlderVolumes(Random random, String place) throws Exception {
+        fleet.snapshotVolumes();
+        last(random, 30, 40);
+        reporter.pause.lock();
+        try {
+            fleet.restartFromSnapshots();
+            Matcher fork = Pattern.compile("has forked into .* and run (\\w+)").matcher("");
+            Patience.await(
+                    () -> "the report of the fork",
+                    () -> fork.reset(admin.value("SELECT MESSAGE FROM FLOTILLA_BACKUP_STATUS()"))
+                            .find());
+            replace(random, place, fork.group(1), fleet.signalledNs() - Ledger.MAX_LOSS_NS);
+        } finally {
+            reporter.pause.unlock();
+        }
+    }
+
+    private void replace(Random random, String place, String moment, long keptNs) throws Exception {
+        reporter.pause.lock();
+        try {
+            String result = fleet.flotilla("restore", place, admin.url, "--replace", "--at", moment);
+            long replacedNs = System.nanoTime();
+            narrator.accept(result);
+            require(result.startsWith("0"), "the database has not gone back");
+            // The last lines about the replaced database arrive meanwhile.
+            last(random, 5, 10);
+            audit.resets++;
+            ledger.forgetRuns();
+            Set<Long> gone = ledger.storedTokens();
+            gone.removeAll(audit.tokens());
+            ledger.abandon(gone, keptNs, replacedNs);
         } finally {
             reporter.pause.unlock();
         }

@@ -4,6 +4,7 @@ import static org.flotilladb.sqltests.life.Patience.await;
 import static org.flotilladb.sqltests.life.Patience.require;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -14,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.flotilladb.server.cli.Main;
 import org.flotilladb.sqltests.processes.JavaProcess;
 
 /** The platform of the application. It starts and ends instances, and keeps their common name in a hosts file. Thread-safe. */
@@ -209,6 +211,44 @@ final class Fleet {
         for (Instance instance : ending) {
             instance.machine.destroy();
         }
+    }
+
+    /** Copies the disks of all instances at one moment, as a platform does. */
+    void snapshotVolumes() throws Exception {
+        instances.forEach(each -> each.signal("STOP"));
+        for (Instance each : instances) {
+            Machine.run("cp -a \"$1/data\" \"$1.snapshot\"", each.machine.disk());
+        }
+        instances.forEach(each -> each.signal("CONT"));
+    }
+
+    void restartFromSnapshots() throws Exception {
+        signalledNs = System.nanoTime();
+        instances.forEach(each -> each.process.kill());
+        for (Instance each : instances) {
+            Machine.run("rm -r \"$1/data\" && mv \"$1.snapshot\" \"$1/data\"", each.machine.disk());
+            each.start();
+        }
+        awaitStart(instances);
+    }
+
+    /** Runs the command line as the administrator. Returns its exit code and its output. */
+    String flotilla(String... arguments) throws Exception {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        ProcessBuilder builder = new ProcessBuilder(
+                java,
+                "-XX:TieredStopAtLevel=1",
+                "-Djdk.net.hosts.file=hosts",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName());
+        builder.command().addAll(List.of(arguments));
+        builder.command().addAll(List.of("--user", "SA", "--password", Story.PASSWORD));
+        builder.environment().putAll(environment);
+        Process process =
+                builder.directory(folder.toFile()).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return process.waitFor() + " " + output.strip();
     }
 
     /** When instances have last got a signal to end. */

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /** The model outside the database: the outcomes of the transactions, from the lines that they print. Thread-safe. */
 final class Ledger {
     /** The most that the loss of all disks may cost, with a log every 10 s. */
-    private static final long MAX_LOSS_NS = TimeUnit.SECONDS.toNanos(15);
+    static final long MAX_LOSS_NS = TimeUnit.SECONDS.toNanos(15);
 
     /** The lines of different processes arrive with different delays. */
     private static final long LINE_DELAY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -141,7 +141,17 @@ final class Ledger {
         return (lostNs - firstLostNs) / 1e9;
     }
 
-    /** Called while no instance runs. */
+    /** Accepts that orders are gone if they were placed between two moments. */
+    synchronized void abandon(Set<Long> gone, long afterNs, long beforeNs) {
+        for (long token : gone) {
+            Order order = orders.get(token);
+            require(order.endedNs > afterNs && order.beganNs < beforeNs, "the order " + token + " is missing");
+            order.outcome = Outcome.ABSENT;
+            mailed.remove(token);
+        }
+    }
+
+    /** Called when the database has lost its newest runs. */
     synchronized void forgetRuns() {
         highestRun = 0;
     }

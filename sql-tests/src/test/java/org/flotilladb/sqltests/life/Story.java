@@ -39,6 +39,9 @@ public final class Story {
         PASSWORD,
         REVOKE,
         WRONG_DELETE,
+        COPY,
+        GOING_BACK,
+        OLDER_VOLUMES,
         SCALING_TO_ZERO,
         TOTAL_LOSS,
         KILL,
@@ -51,9 +54,15 @@ public final class Story {
 
     private static final Set<Event> DEEDS = EnumSet.range(Event.DEPLOYMENT, Event.TOTAL_LOSS);
     private static final Set<Event> FAULTS = EnumSet.range(Event.KILL, Event.BUCKET_OUTAGE);
-    private static final Set<Event> ENDING_ALL = EnumSet.of(Event.SCALING_TO_ZERO, Event.TOTAL_LOSS);
-    private static final Set<Event> NEEDING_UPGRADE =
-            EnumSet.of(Event.WRONG_DELETE, Event.SCALING_TO_ZERO, Event.TOTAL_LOSS, Event.BUCKET_OUTAGE);
+    private static final Set<Event> WITHOUT_FAULT = EnumSet.range(Event.COPY, Event.TOTAL_LOSS);
+    private static final Set<Event> NEEDING_UPGRADE = EnumSet.of(
+            Event.WRONG_DELETE,
+            Event.COPY,
+            Event.GOING_BACK,
+            Event.OLDER_VOLUMES,
+            Event.SCALING_TO_ZERO,
+            Event.TOTAL_LOSS,
+            Event.BUCKET_OUTAGE);
 
     private final long seed;
     private final Random random;
@@ -123,7 +132,7 @@ public final class Story {
     }
 
     private void live(String newClassPath, String oldClassPath, long minutes, boolean staysOld) throws Exception {
-        String settings = ";RESTORE_FROM=" + bucket.location("shop");
+        String settings = ";BACKUPS=" + bucket.location("shop");
         isOld = staysOld || seed % 3 == 0;
         tell("seed " + seed + (isOld ? ", beginning on the earlier release" : ""));
         fleet.use(
@@ -192,7 +201,7 @@ public final class Story {
 
     private void chapter() throws Exception {
         Event deed = draw(DEEDS);
-        Event fault = ENDING_ALL.contains(deed) ? null : draw(FAULTS);
+        Event fault = WITHOUT_FAULT.contains(deed) ? null : draw(FAULTS);
         // A full disk shortens the history to ten seconds.
         boolean isMeanwhile = deed != Event.WRONG_DELETE || fault != Event.FULL_DISK;
         tell("* " + deed + (fault == null ? "" : (isMeanwhile ? " with " : " after ") + fault));
@@ -229,6 +238,9 @@ public final class Story {
             case PASSWORD -> reporter.changePassword();
             case REVOKE -> reporter.revokeForAWhile();
             case WRONG_DELETE -> events.deleteAndUndo(numbers);
+            case COPY -> events.startCopy(bucket.location("shop"));
+            case GOING_BACK -> events.goBack(numbers, bucket.location("shop"));
+            case OLDER_VOLUMES -> events.returnToOlderVolumes(numbers, bucket.location("shop"));
             case SCALING_TO_ZERO -> events.loseAllDisks(numbers, true);
             case TOTAL_LOSS -> events.loseAllDisks(numbers, false);
             case KILL -> events.kill(numbers);
