@@ -40,6 +40,7 @@ import org.flotilladb.engine.memory.MemoryCluster;
 final class OperatorStory {
     private static final long DAY_MS = 86_400_000;
     private static final long INTERVAL_MS = 10_000;
+    private static final long CHECK_MS = 30_000;
     private static final int KEEP = 3;
 
     private enum Episode {
@@ -214,9 +215,9 @@ final class OperatorStory {
     private void restart(long clockErrorMs, long stopMs) throws Exception {
         commit(production);
         List<Long> content = production.content();
-        PlacedFile lastBackup = history().backups().last();
+        String lastBackup = history().backups().last().name();
         end(production);
-        assertEquals(lastBackup, history().backups().last(), "an end takes no backup");
+        assertEquals(lastBackup, history().backups().last().name(), "an end takes no backup");
         pass(stopMs);
         production = start(random.nextBoolean() ? production.disks : newDisks(), clockErrorMs);
         assertEquals(content, production.content());
@@ -262,6 +263,7 @@ final class OperatorStory {
             work(production, false);
         }
         work(second, false);
+        pass(CHECK_MS);
         tick();
         assertTrue(production.status().hasFailed() && second.status().hasFailed());
         decideBetween(production, second);
@@ -280,6 +282,7 @@ final class OperatorStory {
         } else {
             RestorePoint.endOf(history(), winner.run()).choose(winner.run(), nowMs);
         }
+        pass(CHECK_MS);
         tick();
         production = running.contains(winner) ? winner : start(newDisks(), 0);
         assertEquals(winner.content(), production.content());
