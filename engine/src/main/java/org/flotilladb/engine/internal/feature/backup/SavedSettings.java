@@ -20,6 +20,9 @@ final class SavedSettings {
 
     static void save(BackupSource source) {
         KeySpace keySpace = source.transactions().keySpace();
+        if (!keySpace.allowsBackupRuns()) {
+            return;
+        }
         RowWriter out = new RowWriter();
         out.number(keySpace.isOfThisProcess() ? 1 : 0);
         keySpace.clusterAdmin()

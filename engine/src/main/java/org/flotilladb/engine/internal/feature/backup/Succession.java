@@ -34,6 +34,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  */
 final class Succession {
     private static final long POLL_NS = 2_000_000_000L;
+    private static final int MAX_VERSION_POLLS = 5;
 
     private final RestorePoint point;
     private final RestoreTarget target;
@@ -171,6 +172,7 @@ final class Succession {
         boolean succeeds = follows && (schedule == null ? mode != null : writesHere);
         BackupFile base = point.chain().newest();
         boolean continuesLog = (succeeds || goesBack)
+                && awaitClusterVersion()
                 && writesHere
                 && schedule.hasLog()
                 && base.header().timestamp() != 0;
@@ -217,6 +219,15 @@ final class Succession {
                     + schedule.directory() + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
         }
         notes.forEach(listener::note);
+    }
+
+    /** A new cluster has its version when all founders have registered, and each timestamp brings it. */
+    private boolean awaitClusterVersion() {
+        for (int polls = 0; polls < MAX_VERSION_POLLS && !target.keySpace().allowsBackupRuns(); polls++) {
+            clock.pause(POLL_NS);
+            target.keySpace().catalogEpoch(true);
+        }
+        return target.keySpace().allowsBackupRuns();
     }
 
     /** A database keeps its schedule when a restore replaces it. Null for none. */
