@@ -312,7 +312,7 @@ public final class FlotillaConnection implements Connection {
                     case "getDatabaseProductVersion" ->
                         "Flotilla " + DriverVersion.VERSION + ", SQL of H2 " + first.getDatabaseProductVersion();
                     case "isWrapperFor", "unwrap" -> ReflectiveProxy.invoke(first, method, arguments);
-                    default -> onNewest(h2 -> ReflectiveProxy.invoke(h2.getMetaData(), method, arguments));
+                    default -> onNewest(h2 -> SystemTableFilter.call(h2, method, arguments));
                 }));
     }
 

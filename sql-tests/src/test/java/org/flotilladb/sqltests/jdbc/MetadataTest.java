@@ -1,6 +1,8 @@
 package org.flotilladb.sqltests.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.InvocationTargetException;
@@ -9,6 +11,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
@@ -206,6 +209,30 @@ class MetadataTest {
             for (String sql : SCHEMA) {
                 statement.execute(sql);
             }
+        }
+    }
+
+    @Test
+    void tablesOfFlotillaAppearOnlyIfTheirSchemaIsNamed() throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url)) {
+            DatabaseMetaData meta = connection.getMetaData();
+            assertFalse(meta.getColumns(null, null, "JOBS", "%").next()
+                    || meta.getTables(null, "%", "JOBS", null).next());
+            assertTrue(meta.getColumns(null, "FLOTILLA", "JOBS", "%").next());
+        }
+    }
+
+    @Test
+    void conversionErrorOfAKeyShowsTheValue() throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url);
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE boats (id INT PRIMARY KEY) AS VALUES 1");
+            PreparedStatement query = connection.prepareStatement("SELECT * FROM boats WHERE id > ?");
+            query.setString(1, "abc");
+            assertTrue(assertThrows(SQLException.class, query::executeQuery)
+                    .getMessage()
+                    .contains("\"abc\""));
+            statement.execute("DROP TABLE boats");
         }
     }
 }

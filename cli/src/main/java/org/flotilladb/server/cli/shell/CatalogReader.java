@@ -7,6 +7,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -80,8 +81,12 @@ public final class CatalogReader {
     /** Returns the tables, views and sequences of all schemas, sorted by their names. */
     public List<CatalogObject> objects() throws SQLException {
         List<CatalogObject> objects = new ArrayList<>();
-        ResultSet tables = meta.getTables(connection.getCatalog(), null, "%", null);
-        for (List<String> row : rows(tables, "TABLE_SCHEM", "TABLE_NAME", "TABLE_TYPE", "REMARKS")) {
+        Set<List<String>> tables = new LinkedHashSet<>(tables(null));
+        for (String schema : schemas()) {
+            // Flotilla lists its own tables only on request.
+            tables.addAll("FLOTILLA".equalsIgnoreCase(schema) ? tables(schema) : List.of());
+        }
+        for (List<String> row : tables) {
             String type = row.get(2).toLowerCase(Locale.ROOT).replace("base ", "");
             if (!type.endsWith("index")) {
                 objects.add(new CatalogObject(row.get(0), row.get(1), type, row.get(3)));
@@ -96,6 +101,15 @@ public final class CatalogReader {
         }
         objects.sort(Comparator.comparing(CatalogObject::schema).thenComparing(CatalogObject::name));
         return objects;
+    }
+
+    private List<List<String>> tables(String schema) throws SQLException {
+        return rows(
+                meta.getTables(connection.getCatalog(), schema, "%", null),
+                "TABLE_SCHEM",
+                "TABLE_NAME",
+                "TABLE_TYPE",
+                "REMARKS");
     }
 
     public List<String> columnNames(CatalogObject table) throws SQLException {

@@ -26,6 +26,7 @@ import org.h2.result.SearchRow;
 import org.h2.table.Column;
 import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
+import org.h2.value.DataType;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
 
@@ -182,6 +183,11 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
             }
             return number.longValue();
         } catch (DbException e) {
+            // As in H2, the error shows the text. That of the comparison with a row would not.
+            if (DataType.isCharacterStringType(value.getValueType())
+                    && !value.getString().strip().matches("[+-]?(Infinity|NaN)")) {
+                throw e;
+            }
             return null;
         }
     }
