@@ -11,6 +11,8 @@ import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RaftBatch;
@@ -241,6 +243,17 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             }
         });
         scheduleTick();
+    }
+
+    /** Starts the first election of each group without its timeout. For one Store of a new cluster in one process. */
+    public void campaignInNewGroups() {
+        loop.submit(() -> groups.all().stream()
+                .map(HostedPeer::group)
+                .filter(group -> stop.isRunning() && group.node().term() == 0)
+                .forEach(group -> {
+                    group.node().campaign(rounds.now());
+                    touch(group);
+                }));
     }
 
     private void scheduleTick() {
@@ -494,6 +507,17 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
      */
     public void otherNodes(Consumer<List<String>> addresses) {
         loop.submit(() -> addresses.accept(cluster.otherAddresses()));
+    }
+
+    /** Tells the callback, in the loop, whether this Store is the only voter of a Region although the cluster has other nodes. */
+    public void hasOnlyVote(Consumer<Boolean> answer) {
+        loop.submit(() -> answer.accept(!cluster.otherAddresses().isEmpty()
+                && regions.all().stream()
+                        .map(peer -> peer.region().getPeersList().stream()
+                                .filter(each -> each.getRole() != PeerRole.LEARNER)
+                                .map(Peer::getStoreId)
+                                .toList())
+                        .anyMatch(List.of(storeId())::equals)));
     }
 
     /**

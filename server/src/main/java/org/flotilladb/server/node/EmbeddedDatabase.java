@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.flotilladb.driver.cluster.NodeStatusRows;
 import org.flotilladb.driver.keyspace.ClusterInstances;
@@ -15,6 +16,7 @@ import org.flotilladb.driver.metrics.MetricSource;
 import org.flotilladb.driver.metrics.MetricSources;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
@@ -44,6 +46,11 @@ final class EmbeddedDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedDatabase.class);
     /** Longer than a transaction repeats its commit and then asks for its outcome. */
     private static final long LAST_REQUESTS_NS = 60_000_000_000L;
+
+    /** After so many, the timers have begun the elections anyway. */
+    private static final int MAX_ELECTION_POLLS = 500;
+
+    private static final long ELECTION_POLL_NS = 2_000_000;
 
     private final String name;
     private final Path path;
@@ -201,6 +208,9 @@ final class EmbeddedDatabase {
         if (tooFew != null) {
             throw tooFew;
         }
+        if (path == null && addresses.size() > 1) {
+            electFirstLeaders();
+        }
         LocalNode local = addresses.size() == 1 ? stores.firstEntry().getValue() : null;
         client = new TransactionClient(
                 ClientSettings.of(addresses),
@@ -223,6 +233,18 @@ final class EmbeddedDatabase {
                 () -> ProcessStatus.of(store),
                 values -> MetricSource.surveyCluster(keySpace, values)))::run));
         return keySpace;
+    }
+
+    /** The first Region exists only after the election of the Placement Driver, and the cluster version after that. */
+    private void electFirstLeaders() {
+        Store first = stores.firstEntry().getValue();
+        for (int polls = 0;
+                polls < MAX_ELECTION_POLLS
+                        && (first.regionsAndLeaders()[1] == 0 || first.clusterVersion() < ClusterVersion.HIGHEST);
+                polls++) {
+            first.campaignInNewGroups();
+            LockSupport.parkNanos(ELECTION_POLL_NS);
+        }
     }
 
     /**

@@ -29,6 +29,9 @@ import org.flotilladb.region.store.recovery.RegionCopy;
  * ServiceLoader}. Safe for use by many threads.
  */
 public final class EmbeddedNodes implements EmbeddedNodeProvider {
+    /** Begins the address of a Store that no other process can reach. */
+    static final String FILE_ADDRESS = "file:";
+
     /** The memory of all Stores of a directory. */
     private static final long CACHE_BYTES = 192L << 20;
 
@@ -60,7 +63,11 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         EmbeddedDatabase database = new EmbeddedDatabase("flotilla-mem-" + name, null, addresses);
         for (int i = 1; i <= nodes; i++) {
             LogStore logs = database.keep(memoryLogs.apply(i));
-            KvStore data = database.keep(new MemoryKvStore());
+            MemoryKvStore data = new MemoryKvStore();
+            database.keep(data::discard);
+            if (logs instanceof MemoryLogStore inMemory) {
+                database.keep(inMemory::discard);
+            }
             database.add(inMemory(settings(i, addresses), regionSplitBytes), logs, data, null);
         }
         return database.start();
@@ -104,7 +111,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     private static KeySpace openStores(Path path, List<Path> directories, long regionSplitBytes) {
         List<String> addresses =
-                directories.stream().map(each -> "file:" + each).toList();
+                directories.stream().map(each -> FILE_ADDRESS + each).toList();
         EmbeddedDatabase database = new EmbeddedDatabase("flotilla-" + path.getFileName(), path, addresses);
         boolean started = false;
         try {

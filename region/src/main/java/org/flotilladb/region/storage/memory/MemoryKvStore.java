@@ -29,24 +29,38 @@ public final class MemoryKvStore implements KvStore {
         roots = first;
     }
 
+    /** Frees the rows, to which a closed connection may still lead. Later calls fail. */
+    public synchronized void discard() {
+        roots = null;
+        collections.clear();
+    }
+
+    private Node[] roots() {
+        Node[] now = roots;
+        if (now == null) {
+            throw new StorageException(StorageException.Kind.IO, "The database in memory is closed.");
+        }
+        return now;
+    }
+
     @Override
     public byte[] get(Family family, byte[] key) {
-        return OrderedTree.get(roots[family.ordinal()], key);
+        return OrderedTree.get(roots()[family.ordinal()], key);
     }
 
     @Override
     public Pair first(Family family, byte[] key, byte[] upper) {
-        return new Snapshot(roots).first(family, key, upper);
+        return new Snapshot(roots()).first(family, key, upper);
     }
 
     @Override
     public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-        return new TreeCursor(roots[family.ordinal()], lower, upper);
+        return new TreeCursor(roots()[family.ordinal()], lower, upper);
     }
 
     @Override
     public KvSnapshot snapshot() {
-        return new Snapshot(roots);
+        return new Snapshot(roots());
     }
 
     @Override
@@ -62,7 +76,7 @@ public final class MemoryKvStore implements KvStore {
     @Override
     public synchronized void write(KvBatch batch) {
         long edit = ++edits;
-        Node[] next = roots.clone();
+        Node[] next = roots().clone();
         for (Change change : ((ChangeBatch) batch).changes()) {
             int family = change.family().ordinal();
             if (change.end() != null) {
@@ -95,7 +109,7 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public long approximateSizeBytes(byte[] start, byte[] end) {
-        Node[] now = roots;
+        Node[] now = roots();
         return OrderedTree.estimateBytes(now[Family.WRITE.ordinal()], start, end)
                 + OrderedTree.estimateBytes(now[Family.DEFAULT.ordinal()], start, end);
     }

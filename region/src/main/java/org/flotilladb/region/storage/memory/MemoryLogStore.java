@@ -108,6 +108,11 @@ public final class MemoryLogStore implements LogStore {
     @Override
     public void close() {}
 
+    /** Frees the entries when their Store has stopped. */
+    public synchronized void discard() {
+        logs.clear();
+    }
+
     private Log log(long groupId) {
         return logs.computeIfAbsent(groupId, id -> new Log());
     }
