@@ -116,6 +116,9 @@ final class ActuatorHealth implements BeanPostProcessor {
             // The status stays UP: a restart would not help, and would endanger the only copy of the data.
             details.put("backups", "A schedule has FAILED. FLOTILLA_BACKUP_STATUS() has the cause.");
         }
+        if (!found.onlyCopy().isEmpty()) {
+            details.put("onlyCopy", found.onlyCopy());
+        }
         if (!found.serves()) {
             details.put("error", found.problem());
         }

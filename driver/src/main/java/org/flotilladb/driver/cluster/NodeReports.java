@@ -161,7 +161,11 @@ public final class NodeReports {
                 answers().stream()
                         .mapToInt(NodeStatusResponse::getFailingBackups)
                         .max()
-                        .orElse(0));
+                        .orElse(0),
+                answers().stream()
+                        .map(NodeStatusResponse::getOnlyCopy)
+                        .collect(Collectors.joining(" "))
+                        .strip());
     }
 
     /** Removes the address from the message of a failure, because the reader already knows it. */

@@ -40,6 +40,9 @@ public final class NodeStatusRows {
         if (!status.getSecurityWarning().isEmpty()) {
             lines.add(new NodeCounter(node, "security", status.getSecurityWarning()));
         }
+        if (!status.getOnlyCopy().isEmpty()) {
+            lines.add(new NodeCounter(node, "only_copy", status.getOnlyCopy()));
+        }
         if (status.getMissingNodesCount() > 0) {
             lines.add(new NodeCounter(node, "missing_nodes", String.join(" and ", status.getMissingNodesList())));
         }

@@ -9,11 +9,13 @@ import java.util.TreeMap;
  * @param nodes the addresses of all nodes; empty if the connections are closed
  * @param missing those that do not answer, each with the reason
  * @param failingBackups the number of schedules whose backup or place has failed
+ * @param onlyCopy a warning if one of several nodes has the only copy of data; otherwise empty
  */
-public record ClusterHealth(String problem, List<String> nodes, SortedMap<String, String> missing, int failingBackups) {
+public record ClusterHealth(
+        String problem, List<String> nodes, SortedMap<String, String> missing, int failingBackups, String onlyCopy) {
     /** For a database whose nodes were not asked. */
     public static ClusterHealth without(String problem) {
-        return new ClusterHealth(problem, List.of(), new TreeMap<>(), 0);
+        return new ClusterHealth(problem, List.of(), new TreeMap<>(), 0, "");
     }
 
     public boolean serves() {

@@ -90,7 +90,15 @@ final class MonitorConnection implements AutoCloseable {
             return Map.of("problem", "", "nodes", List.of(), "missing", Map.of());
         }
         ClusterHealth found = check.check();
-        return Map.of("problem", found.problem(), "nodes", found.nodes(), "missing", found.missing());
+        return Map.of(
+                "problem",
+                found.problem(),
+                "nodes",
+                found.nodes(),
+                "missing",
+                found.missing(),
+                "onlyCopy",
+                found.onlyCopy());
     }
 
     Map<String, Object> query(String name, String argument) throws SQLException {

@@ -41,6 +41,7 @@ import org.flotilladb.server.node.monitor.FoundingMonitor;
 import org.flotilladb.server.node.monitor.MajorityMonitor;
 import org.flotilladb.server.node.monitor.MissingNodes;
 import org.flotilladb.server.node.monitor.NodeDeparture;
+import org.flotilladb.server.node.monitor.OnlyCopyMonitor;
 import org.flotilladb.server.node.monitor.RemovalMonitor;
 import org.flotilladb.server.node.monitor.SecurityMonitor;
 import org.flotilladb.server.node.session.SessionHost;
@@ -70,6 +71,7 @@ final class NodeServices {
     private final InquiryRelay inquiries;
     private final FoundingMonitor founding;
     private final MajorityMonitor majority;
+    private final OnlyCopyMonitor onlyCopy;
     private final RemovalMonitor removal;
     private final NodeKeySpace forChecks;
 
@@ -99,6 +101,9 @@ final class NodeServices {
                         node::otherNodes,
                         missing::find,
                         message -> LOG.warn("{}", message))
+                .start());
+        onlyCopy = parts.keep(new OnlyCopyMonitor(
+                        scheduler, options.timing().majorityCheckMs(), store, message -> LOG.warn("{}", message))
                 .start());
         authenticator = security.isEncrypted() ? authenticator() : null;
         long timeoutMs = ClientSettings.of(peers).operationTimeoutMs();
@@ -145,7 +150,7 @@ final class NodeServices {
     void handOver() {
         removal.close();
         sessions.beginToLeave();
-        departure.handOver();
+        onlyCopy.watch(departure::handOver);
     }
 
     /** The handler of requests from this process. */
@@ -195,6 +200,7 @@ final class NodeServices {
         return status.addAllOtherNodes(majority.last().asked())
                 .addAllMissingNodes(majority.last().missing())
                 .setWaitsFor(founding.waitsFor())
+                .setOnlyCopy(onlyCopy.warning())
                 .setSecurityWarning(
                         (security.warning(Instant.now()) + " " + (authenticator == null ? "" : authenticator.warning()))
                                 .strip())
