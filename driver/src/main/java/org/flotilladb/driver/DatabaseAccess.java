@@ -1,5 +1,6 @@
 package org.flotilladb.driver;
 
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.DriverPropertyInfo;
@@ -88,6 +89,20 @@ public final class DatabaseAccess {
             settings.put(setting, value);
         }
         return UrlSettings.of(settings, ofDatabase ? UrlSetting.Scope.DATABASE : UrlSetting.Scope.SESSION);
+    }
+
+    /** The directory in which a connection would create an empty database without a warning, if there is one. */
+    public static Optional<Path> newDirectory(String url, Properties properties) {
+        try {
+            JdbcUrl parsed = JdbcUrl.parse(url, properties);
+            boolean creates = !parsed.flag(UrlSetting.IFEXISTS)
+                    && DatabaseRestores.source(parsed.settings()) == null
+                    && UrlSettings.NODE_LISTS.stream().noneMatch(parsed.settings()::containsKey);
+            return Optional.ofNullable(parsed.path()).filter(path -> creates && PathMistakes.isUnused(path));
+        } catch (SQLException e) {
+            // The URL is that of another product, or the connection reports its error.
+            return Optional.empty();
+        }
     }
 
     /** Whether the URL begins with {@code jdbc:flotilla:}. It may still be invalid. */

@@ -61,6 +61,9 @@ public final class DatabaseRestores {
         if (location.isEmpty()) {
             return null;
         }
+        if (PathMistakes.in(home) != null) {
+            throw UrlSettings.error("The setting BACKUPS " + PathMistakes.in(home) + ".");
+        }
         RestoreSource.Mode mode = "TRUE".equals(settings.get(UrlSetting.COPY))
                 ? RestoreSource.Mode.COPY
                 : home.isEmpty() ? RestoreSource.Mode.EITHER : RestoreSource.Mode.HOME;

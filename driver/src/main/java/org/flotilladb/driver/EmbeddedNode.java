@@ -23,6 +23,9 @@ public interface EmbeddedNode extends AutoCloseable {
 
     void opened(String database);
 
+    /** Whether the cluster was founded by a {@code file:} URL, whose database has the name of its directory. */
+    boolean beganAsFile();
+
     /**
      * Returns the reason why the node has stopped because of a failure, or null while it runs. The caller must close a
      * failed node before it starts the node again.

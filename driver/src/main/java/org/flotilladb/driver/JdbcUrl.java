@@ -273,6 +273,10 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             if (path.getFileName() == null) {
                 throw malformed(url, "the path must name a directory below the root");
             }
+            String mistake = PathMistakes.in(text);
+            if (mistake != null && PathMistakes.isUnused(path)) {
+                throw malformed(url, "its path " + mistake);
+            }
             return path;
         } catch (InvalidPathException e) {
             throw malformed(url, "'" + text + "' is not a path (" + e.getReason() + ")");

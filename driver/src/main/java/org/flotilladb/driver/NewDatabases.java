@@ -4,14 +4,21 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.flotilladb.driver.jdbc.DriverVersion;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What a client or a node does when a connection may have created its database. Stateless. */
 public final class NewDatabases {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NewDatabases.class);
 
     /** The largest number of databases that a warning lists. */
     private static final int MAX_LISTED = 10;
@@ -58,5 +65,32 @@ public final class NewDatabases {
                 ? "The database " + name + " is new and empty; older databases: " + older + "."
                 : "The database " + name + " was opened because it has the name of the directory. To open an older"
                         + " database, rename the directory to its name: " + older + ".";
+    }
+
+    /** Says which data the application has got, and how safe they are. A client of a cluster starts nothing. */
+    static void logStart(JdbcUrl url, String name, KeySpace keySpace) {
+        if (url.kind() == JdbcUrl.Kind.CLUSTER || !LOG.isInfoEnabled()) {
+            return;
+        }
+        String mayFail;
+        try {
+            ClusterAdmin cluster = keySpace.clusterAdmin();
+            long voters = keySpace.isOfThisProcess()
+                    ? 1
+                    : Math.min(
+                            cluster.stores().stream()
+                                    .filter(ClusterAdmin.StoreLine::placement)
+                                    .count(),
+                            Long.parseLong(cluster.settings().get("replicas")));
+            mayFail = Long.toString((voters - 1) / 2);
+        } catch (KeySpaceException e) {
+            mayFail = "unknown";
+        }
+        LOG.info(
+                "Flotilla {} has opened the database {} in {}; nodes that may fail: {}",
+                DriverVersion.VERSION,
+                name,
+                url.path() == null ? "memory" : url.path(),
+                mayFail);
     }
 }

@@ -407,6 +407,9 @@ final class OpenDatabases {
             // A key space in memory has only one database.
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
+            if (url.kind() == JdbcUrl.Kind.NODE) {
+                OpenNodes.checkDefaultName(url, names);
+            }
             open.source = DatabaseRestores.source(url.settings());
             openingWarning = open.source != null
                     ? DatabaseRestores.start(url, open.source, keySpace, name)
@@ -439,6 +442,7 @@ final class OpenDatabases {
             open.keySpace = keySpace;
         }
         open.hideMetrics = MetricSources.add(MetricSource.PROCESS);
+        NewDatabases.logStart(url, open.database.name(), keySpace);
         return openingWarning;
     }
 

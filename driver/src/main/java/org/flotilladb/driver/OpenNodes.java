@@ -208,6 +208,18 @@ final class OpenNodes {
         }
     }
 
+    /** After a change from {@code file:} to {@code node:}, the default name would create an empty database beside the one with the data. */
+    static void checkDefaultName(JdbcUrl url, List<String> names) throws SQLException {
+        if (!url.settings().containsKey(UrlSetting.DATABASE)
+                && !names.isEmpty()
+                && !names.contains(url.name())
+                && nodeOf(url.path()).filter(EmbeddedNode::beganAsFile).isPresent()) {
+            throw UrlSettings.error("The data of " + url.path() + " are in the database " + names.get(0)
+                    + ", which a file: URL has created: add ;DATABASE=" + names.get(0)
+                    + " to the URL. For a further, empty database add ;DATABASE=" + url.name() + ".");
+        }
+    }
+
     private static Optional<EmbeddedNode> nodeOf(Path directory) {
         synchronized (RUNNING) {
             return Optional.ofNullable(RUNNING.get(directory)).map(running -> running.node);

@@ -243,4 +243,26 @@ class JdbcUrlTest {
         assertFalse(e.getMessage().contains("\n"), e.getMessage());
         return e.getMessage();
     }
+
+    @Test
+    void mistakenPathIsRefusedUnlessItHasADatabase(@TempDir Path folder) throws Exception {
+        for (String path : List.of(
+                "${DATA}/shop",
+                "/srv/$DATA_DIR/shop",
+                "%DATA%/shop",
+                "./shop,MODE=MySQL",
+                "//db1:7411/shop",
+                "db1:7411")) {
+            for (String form : List.of("file:", "node:")) {
+                assertTrue(
+                        assertThrows(SQLException.class, () -> parse(form + path))
+                                .getMessage()
+                                .contains("its path"),
+                        path);
+            }
+        }
+        assertEquals("a,b", parse("file:./Outer$Inner/a,b").name());
+        Files.createFile(Files.createDirectory(folder.resolve("${DATA}")).resolve("FLOTILLA"));
+        assertEquals("${DATA}", parse("file:" + folder.resolve("${DATA}")).name());
+    }
 }

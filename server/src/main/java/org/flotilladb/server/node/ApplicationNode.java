@@ -16,9 +16,11 @@ import org.flotilladb.driver.UrlSetting;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
@@ -137,6 +139,14 @@ final class ApplicationNode implements EmbeddedNode {
         node.backups().opened(database);
     }
 
+    @Override
+    public boolean beganAsFile() {
+        KnownCluster known = ClusterRecord.read(node.storage.data);
+        return known != null
+                && known.getInit().getNodeAddressesList().stream()
+                        .anyMatch(address -> address.startsWith(EmbeddedNodes.FILE_ADDRESS));
+    }
+
     private List<String> addresses() {
         List<String> addresses = new ArrayList<>(List.of(node.options().advertise()));
         addresses.addAll(config.list(UrlSetting.PEERS));
@@ -169,7 +179,7 @@ final class ApplicationNode implements EmbeddedNode {
                     90067,
                     e);
         } catch (ExecutionException e) {
-            String message = hasFailed() ? e.getCause().getMessage() : whyNoCluster(e.getCause(), startTimeoutMs);
+            String message = hasFailed() ? failure() : whyNoCluster(e.getCause(), startTimeoutMs);
             throw new SQLException(message, "08001", 90067, e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

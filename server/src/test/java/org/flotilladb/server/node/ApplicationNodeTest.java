@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,6 +68,32 @@ class ApplicationNodeTest {
             assertEquals("0", value(connection, "SELECT COUNT(*) FROM t"));
         }
         assertTrue(!isInUse("n1"));
+    }
+
+    @Test
+    void directoryOfAFileUrlNamesItsDatabaseAndItsSecondNodeTheOnlyCopy() throws Exception {
+        DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve("shop"))
+                .close();
+        String url = "jdbc:flotilla:node:" + folder.resolve("shop") + ";LISTEN=" + listen;
+        try (FlotillaDataSource ofThree = new FlotillaDataSource(
+                url + ";PEERS=" + listen + "," + String.join(",", ReservedPorts.addresses(2)), "", "")) {
+            assertTrue(assertThrows(SQLException.class, ofThree::getConnection)
+                    .getMessage()
+                    .contains("belongs to a cluster of 1 node"));
+        }
+        String joining =
+                "jdbc:flotilla:node:" + folder.resolve("n2") + ";LISTEN=" + ReservedPorts.address() + ";JOIN=" + listen;
+        try (FlotillaDataSource named = new FlotillaDataSource(url + ";DATABASE=shop", "", "");
+                Connection connection = named.getConnection();
+                FlotillaDataSource second = new FlotillaDataSource(joining, "", "")) {
+            String refusal =
+                    assertThrows(SQLException.class, second::getConnection).getMessage();
+            assertTrue(refusal.contains("add ;DATABASE=shop"), refusal);
+            while (!connection.unwrap(HealthCheck.class).check().onlyCopy().contains(listen)) {
+                LockSupport.parkNanos(20_000_000);
+            }
+            assertEquals(listen, value(connection, "SELECT NODE FROM FLOTILLA_STATUS() WHERE NAME = 'only_copy'"));
+        }
     }
 
     @Test

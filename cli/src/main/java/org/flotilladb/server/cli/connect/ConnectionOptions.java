@@ -236,8 +236,12 @@ public final class ConnectionOptions {
         properties.putAll(login());
         Driver chosen = driver();
         if (chosen == null) {
+            if (!warned.get()) {
+                noteCreation(url, properties);
+            }
             Connection connection = DriverManager.getConnection(url, properties);
             if (!warned.getAndSet(true)) {
+
                 printWarnings(connection);
             }
             return connection;
@@ -266,6 +270,12 @@ public final class ConnectionOptions {
             login.setProperty("CA", authority.toString());
         }
         return login;
+    }
+
+    /** Tells the user if a connection will create a database, because its name may be mistyped. */
+    public static void noteCreation(String url, Properties properties) {
+        DatabaseAccess.newDirectory(url, properties)
+                .ifPresent(directory -> System.err.println("Creating a new database in " + directory + "."));
     }
 
     /** Leaves the warnings of new connections to the caller. */
