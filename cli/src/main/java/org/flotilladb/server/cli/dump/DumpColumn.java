@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.dump;
 
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
@@ -42,6 +43,11 @@ final class DumpColumn {
     long infinityCount;
     /** The last value that the preferred type could not hold, with its line. Null if there is none. */
     String misfit;
+    /** The first value that {@link CaseConflicts} has found, with its line. Null if there is none. */
+    String caseConflict;
+
+    /** Null without COLLATE NOCASE. */
+    private CaseConflicts conflicts;
 
     private final DumpDialect dialect;
     private final List<ColumnType> candidates;
@@ -58,7 +64,14 @@ final class DumpColumn {
         return dialect == DumpDialect.SQLITE && !source.known();
     }
 
-    void ignoreCase() {
+    void respectCase(String conflict) {
+        if (Collections.replaceAll(candidates, ColumnType.IGNORECASE, ColumnType.VARCHAR)) {
+            caseConflict = conflict;
+        }
+    }
+
+    void ignoreCase(CaseConflicts ofDump) {
+        conflicts = dialect == DumpDialect.SQLITE ? ofDump : null;
         candidates.replaceAll(type -> type.equals(ColumnType.VARCHAR) ? ColumnType.IGNORECASE : type);
     }
 
@@ -93,6 +106,12 @@ final class DumpColumn {
             return;
         }
         hasValue = true;
+        if (conflicts != null
+                && caseConflict == null
+                && value.text() != null
+                && conflicts.mayConflict(this, value.text())) {
+            caseConflict = value.excerpt() + " in line " + valueLine;
+        }
         infinityCount += ColumnType.isInfinity(value, dialect) ? 1 : 0;
         for (int i = candidates.size() - 1; i >= 0; i--) {
             if (candidates.get(i).convert(value, dialect) == null) {

@@ -47,6 +47,7 @@ final class SchemaWriter {
 
     /** Creates what the rows need. */
     void beforeRows() {
+        CaseConflicts.resolve(schema);
         dropObjects();
         Map<String, Long> schemas = new HashMap<>(schema.schemaLines);
         schema.tables.forEach((name, table) -> schemas.putIfAbsent(name.schema(), table.line));

@@ -44,6 +44,7 @@ final class TableParser {
 
     private final DumpSchema schema;
     private final LoadReport report;
+    private final CaseConflicts caseConflicts = new CaseConflicts();
 
     TableParser(DumpSchema schema) {
         this.schema = schema;
@@ -242,7 +243,7 @@ final class TableParser {
         List<DumpToken> path = in.path();
         String name = path.get(path.size() - 1).text();
         if (column != null && name.equalsIgnoreCase("NOCASE")) {
-            column.ignoreCase();
+            column.ignoreCase(caseConflicts);
         } else if (!name.matches("(?i).*_bin|binary|C|POSIX|default")) {
             report.leftOut(line, "the collation " + name + ": case and accents matter when texts are compared");
         }

@@ -101,6 +101,19 @@ class DumpLoaderTest {
     }
 
     @Test
+    void nocaseKeyKeepsValuesThatDifferBeyondAscii() throws Exception {
+        String report = load("sqlite", """
+                CREATE TABLE w(word TEXT COLLATE NOCASE PRIMARY KEY, other TEXT COLLATE NOCASE UNIQUE);
+                INSERT INTO w VALUES('Ö', 'Ö'), ('ö', 'öl');
+                CREATE TABLE c(word TEXT COLLATE NOCASE REFERENCES w ON DELETE CASCADE);
+                INSERT INTO c VALUES('Ö');
+                """);
+        assertTrue(report.contains("W.WORD is case-sensitive"), report);
+        run("DELETE FROM w WHERE other = 'öL'");
+        assertEquals("Ö|Ö", run("SELECT w.word, c.word FROM w, c"));
+    }
+
+    @Test
     void mysqlDumpLoadsChildrenBeforeParentsAndRawBytes() throws Exception {
         String dump = """
                 /*M!999999\\- enable the sandbox mode */

@@ -1,0 +1,81 @@
+package org.flotilladb.server.cli.dump;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds texts that SQLite's NOCASE tells apart, because it folds only ASCII, but VARCHAR_IGNORECASE does not. Used by one thread.
+ */
+final class CaseConflicts {
+    /** About 20 MB for all columns of a dump. */
+    private static final int MAX_TEXTS = 250_000;
+
+    private static final long HASH_FACTOR = 0x9e3779b97f4a7c15L;
+
+    /** From the hash of a text as H2 folds it to the hash as SQLite folds it. */
+    private final Map<Long, Long> hashes = new HashMap<>();
+
+    /** Remembers a value. Returns false if it is certain to have no conflict with the earlier ones of its column. */
+    boolean mayConflict(DumpColumn column, String text) {
+        long inH2 = (column.line << Integer.SIZE) + column.name.hashCode();
+        long inSqlite = 0;
+        boolean hasOtherLetter = false;
+        for (int i = 0; i < text.length(); i = text.offsetByCodePoints(i, 1)) {
+            int letter = text.codePointAt(i);
+            int upper = Character.toUpperCase(letter);
+            int folded = Character.toLowerCase(upper);
+            boolean isAscii = letter < 0x80;
+            if (!isAscii && folded < 0x80) {
+                // The Turkish dotless i equals a letter of ASCII, and texts of ASCII are not remembered.
+                return true;
+            }
+            hasOtherLetter |= !isAscii && (upper != folded || Character.isLowerCase(letter));
+            inH2 = inH2 * HASH_FACTOR + folded;
+            inSqlite = inSqlite * HASH_FACTOR + (isAscii ? folded : letter);
+        }
+        if (hasOtherLetter && hashes.size() < MAX_TEXTS) {
+            hashes.putIfAbsent(inH2, inSqlite);
+        }
+        return hasOtherLetter && !Long.valueOf(inSqlite).equals(hashes.get(inH2));
+    }
+
+    /** Lists the columns with a conflict. A key would confuse their rows, so its columns become case-sensitive. */
+    static void resolve(DumpSchema schema) {
+        for (DumpTable table : schema.storedTables()) {
+            for (DumpTable.ForeignKey key : table.foreignKeys) {
+                DumpTable parent = schema.tables.get(key.parent());
+                if (parent != null) {
+                    List<String> referenced = key.parentColumns().isEmpty() && parent.primaryKey() != null
+                            ? parent.primaryKey().columns()
+                            : key.parentColumns();
+                    for (int i = 0;
+                            i < Math.min(referenced.size(), key.columns().size());
+                            i++) {
+                        DumpColumn origin = parent.columns.get(referenced.get(i));
+                        if (origin != null && origin.caseConflict != null) {
+                            table.column(key.columns().get(i), key.line()).respectCase(origin.caseConflict);
+                        }
+                    }
+                }
+            }
+            for (DumpColumn column : table.columns.values()) {
+                if (column.caseConflict != null) {
+                    if (table.keys.stream()
+                            .anyMatch(key -> key.kind() != DumpTable.KeyKind.INDEX
+                                    && key.columns().contains(column.name))) {
+                        column.respectCase(column.caseConflict);
+                    }
+                    schema.report.changed(
+                            column.line,
+                            table.name + "." + column.name
+                                    + (column.type().equals(ColumnType.IGNORECASE)
+                                            ? " ignores case"
+                                            : " is case-sensitive")
+                                    + " for all letters: unlike NOCASE, VARCHAR_IGNORECASE may confuse "
+                                    + column.caseConflict + " with another value");
+                }
+            }
+        }
+    }
+}
