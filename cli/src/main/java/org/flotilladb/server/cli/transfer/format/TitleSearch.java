@@ -39,16 +39,26 @@ final class TitleSearch {
             return true;
         }
         SourceRow names = rows.get(header);
+        List<SourceRow> below = rows.subList(header + 1, rows.size()).stream()
+                .filter(row -> CsvLayout.used(row) > 0)
+                .toList();
+        // If the rows below are as narrow as the title, the supposed header may be a row with a remark beside it.
+        int titleWidth = CsvLayout.used(title.get(title.size() - 1));
+        long wider =
+                below.stream().filter(row -> CsvLayout.used(row) > titleWidth).count();
+        boolean hasGap = IntStream.range(1, CsvLayout.used(names))
+                .anyMatch(column -> names.value(column) == null && names.value(column - 1) != null);
+        boolean isFilled = below.isEmpty() || 2 * wider > below.size();
         // A spreadsheet pads its title. With two columns, this could be a header whose second name is missing.
         boolean isPadded = title.get(0).values().length >= Math.max(3, CsvLayout.used(names));
         boolean isSetOff = CsvLayout.used(rows.get(header - 1)) == 0;
-        if (title.size() == 1 && (isSetOff || isPadded)) {
+        if (title.size() == 1 && (isSetOff ? isFilled || (wider > 0 && !hasGap) : isPadded && isFilled && !hasGap)) {
             return true;
         }
         // Narrower rows with numbers in their first column are a table of their own.
         boolean hasRows =
                 title.stream().skip(1).filter(row -> isNumeric(row.value(0))).count() > 1;
-        return !hasRows && namesNumbers(names, rows.subList(header + 1, rows.size()));
+        return !hasRows && (isFilled || isSetOff) && namesNumbers(names, below);
     }
 
     /** Whether a row is a header: one of its words is above a column of numbers or dates. */

@@ -107,6 +107,13 @@ class RowFileTest {
     }
 
     @Test
+    void rowWithARemarkIsNotTakenAsTheHeader() {
+        for (String rows : List.of("a,,late\nb,,\n", "a,late,paid\nb,,\n", ",,\na,,late\nb,,\n", "a,,late\nb,,ill\n")) {
+            assertRejected("t.csv", "name,,\n" + rows, "add --skip 0");
+        }
+    }
+
+    @Test
     void valueMayEndWithCarriageReturn() throws IOException {
         assertEquals(
                 List.of(List.of("a", "b"), List.of("1", "x\r"), List.of("2", "y")),
