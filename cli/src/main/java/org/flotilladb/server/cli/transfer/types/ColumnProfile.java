@@ -8,6 +8,7 @@ import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,6 +56,9 @@ final class ColumnProfile {
     private final Map<String, String> spellings = new HashMap<>();
     private long addresses;
 
+    /** The lengths of the numbers with several points and no comma. */
+    private final IntSummaryStatistics dottedLengths = new IntSummaryStatistics();
+
     /** Whether a date with slashes or hyphens has two meanings. With points, the day is first unless something shows otherwise. */
     boolean hasOpenDateOrder;
 
@@ -74,6 +78,12 @@ final class ColumnProfile {
     /** Whether all numbers could be addresses such as 192.168.100.200. */
     boolean hasOnlyAddresses() {
         return addresses == of(Family.NUMBER).count();
+    }
+
+    /** Whether all numbers could be codes such as 555.123.456. In a file with decimal commas, only equal lengths suggest that. */
+    boolean hasOnlyDottedCodes(boolean fileHasDecimalComma) {
+        return dottedLengths.getCount() == of(Family.NUMBER).count()
+                && (!fileHasDecimalComma || dottedLengths.getMin() == dottedLengths.getMax());
     }
 
     /** @param choosesType false if only the notations matter. The sizes, styles and spellings of the values then stay incomplete */
@@ -172,6 +182,9 @@ final class ColumnProfile {
         }
         decimalMark.add(line, value, withPoint, withComma);
         hasCommaInNumber |= value.indexOf(',') >= 0;
+        if (withPoint == null && value.indexOf(',') < 0) {
+            dottedLengths.accept(value.length());
+        }
         addresses += withPoint == null && IP_ADDRESS.matcher(value).matches() ? 1 : 0;
         if (choosesType) {
             measure(line, isLiteral ? null : value, withPoint, 0);

@@ -259,7 +259,9 @@ public final class FileSurvey {
         }
         boolean hasComma = hasDecimalComma(column, other -> false);
         // Without a sign of decimal commas, 1.234.567 is not a number.
-        boolean isDoubtful = hasComma && !file.suggestsDecimalComma() && !showsDecimalComma(other -> false);
+        boolean isShown = hasComma && showsDecimalComma(other -> false);
+        boolean isDoubtful =
+                hasComma && ((!file.suggestsDecimalComma() && !isShown) || profile.hasOnlyDottedCodes(isShown));
         if (options.decimalMark == null && isDoubtful) {
             return text(vote.onlySecond);
         }

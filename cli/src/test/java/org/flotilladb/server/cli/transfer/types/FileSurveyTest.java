@@ -31,7 +31,10 @@ class FileSurveyTest {
     Path directory;
 
     private FileSurvey survey(List<String> values) throws IOException {
-        String text = values.stream().map(value -> '"' + value + "\"\n").collect(Collectors.joining("", "c\n", ""));
+        return survey(values.stream().map(value -> '"' + value + "\"\n").collect(Collectors.joining("", "c\n", "")));
+    }
+
+    private FileSurvey survey(String text) throws IOException {
         try (SourceFile file = SourceFile.of(
                 Files.writeString(directory.resolve("t.csv"), text).toString())) {
             return new FileSurvey(new RowFile(file, new ReadOptions()), new NotationOptions(), () -> true);
@@ -107,6 +110,17 @@ class FileSurveyTest {
                 assertEquals(texts.size(), numbers, texts + ", seed " + seed);
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            171.555.019;x & 30.555.019;y      | VARCHAR
+            171.555.019;1,5 & 172.555.019;2,5 | VARCHAR
+            171.555.019;1,5 & 30.555.019;2,5  | BIGINT
+            171.555.019;x & 5.019;y           | BIGINT
+            """)
+    void digitsWithSeveralPointsStayTextIfTheyMayBeCodes(String rows, String type) throws IOException {
+        assertEquals(type, survey("a;b\n" + rows.replace(" & ", "\n")).type(0).sql());
     }
 
     @Test
