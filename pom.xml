@@ -59,7 +59,7 @@
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>
     <fastcsv.version>4.1.0</fastcsv.version>
-    <fastexcel.version>0.20.2</fastexcel.version>
+    <woodstox.version>7.1.1</woodstox.version>
     <jackson.version>2.22.4</jackson.version>
     <uplot.version>1.6.30</uplot.version>
     <codemirror.version>5.65.20</codemirror.version>
@@ -126,7 +126,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
-      <dependency><groupId>org.dhatim</groupId><artifactId>fastexcel-reader</artifactId><version>${fastexcel.version}</version></dependency>
+      <dependency><groupId>com.fasterxml.woodstox</groupId><artifactId>woodstox-core</artifactId><version>${woodstox.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>codemirror</artifactId><version>${codemirror.version}</version></dependency>

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.transfer.format.ReadOptions;
+import org.flotilladb.server.cli.transfer.format.RowFile;
+import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.junit.jupiter.api.Test;
 
 class WorkbookImportTest extends TransferFixture {
@@ -21,10 +27,14 @@ class WorkbookImportTest extends TransferFixture {
     private static final String STYLES = """
             <styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/>
             <numFmt numFmtId="165" formatCode="[Red]0.0 &quot;days&quot;"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/>
-            <xf numFmtId="22"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="46"/></cellXfs></styleSheet>""";
+            <xf numFmtId="22"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="46"/></cellXfs>
+            <dxfs><dxf><numFmt numFmtId="14" formatCode="0%"/></dxf><dxf><numFmt numFmtId="165" formatCode="d"/></dxf></dxfs></styleSheet>""";
 
     /** What the saving program writes before the sheets. */
     private String properties = "";
+
+    private String afterRows = "";
+    private String relationships = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
     /** Writes a workbook with the sheets S1, S2 and so on. */
     private Path workbook(String... sheets) throws IOException {
@@ -34,15 +44,19 @@ class WorkbookImportTest extends TransferFixture {
         for (int i = 1; i <= sheets.length; i++) {
             names.append("<sheet name='S%1$d' sheetId='%1$d' r:id='r%1$d'/>".formatted(i));
             targets.append("<Relationship Id='r%1$d' Target='s%1$d.xml'/>".formatted(i));
-            parts.put("xl/s" + i + ".xml", "<worksheet><sheetData>" + sheets[i - 1] + "</sheetData></worksheet>");
+            parts.put(
+                    "xl/s" + i + ".xml",
+                    "<worksheet><sheetData>" + sheets[i - 1] + "</sheetData>" + afterRows + "</worksheet>");
         }
         parts.put(
                 "[Content_Types].xml",
                 "<Types><Override PartName='/xl/styles.xml' ContentType='" + TYPES + "styles+xml'/></Types>");
         parts.put(
                 "xl/workbook.xml",
-                "<workbook xmlns:r='http://schemas.openxmlformats.org/officeDocument/2006/relationships'>" + properties
-                        + "<sheets>" + names + "</sheets></workbook>");
+                "<workbook xmlns:r='" + relationships + "'>" + properties + "<sheets>" + names
+                        + "</sheets></workbook>");
+        targets.append("<Relationship Id='t' Type='" + relationships + "/sharedStrings' Target='/texts.xml'/>");
+        parts.put("texts.xml", "<sst><si><r><t>a </t></r> <r><t>&amp; b</t></r><rPh><t>guide</t></rPh></si></sst>");
         parts.put("xl/_rels/workbook.xml.rels", "<Relationships>" + targets + "</Relationships>");
         parts.put("xl/styles.xml", STYLES);
         Path file = directory.resolve("t.xlsx");
@@ -70,6 +84,7 @@ class WorkbookImportTest extends TransferFixture {
 
     @Test
     void cellsKeepTheirTypesBelowATitle() throws Exception {
+        afterRows = "<mergeCells><mergeCell ref='A1:C1'/><mergeCell ref='A4:A6'/><mergeCell ref='B4:B6'/></mergeCells>";
         Path file = workbook(
                 "",
                 row(1, "Report")
@@ -88,6 +103,7 @@ class WorkbookImportTest extends TransferFixture {
                         + row(6, "<c r='E6'><v>1.234</v></c>", "<c/>", "n/a", "<c/>", "<c><f>1+1</f></c>"));
         String out = succeeds("import", file, "--null", "n/a").out();
         assertContains(out, "workbook, sheet 'S2', header in line 3, 2 rows");
+        assertContains(out, "their empty cells are NULL: 'A4:A6' and 1 more");
         assertContains(out, "Line 1 is skipped: 'Report'");
         assertContains(out, "Formulas without a stored result are NULL, first in line 6");
         assertEquals(
@@ -108,6 +124,51 @@ class WorkbookImportTest extends TransferFixture {
         properties += "<workbookPr date1904='true'/>";
         succeeds("import", workbook(sheet + row(4, number(1, "-1"))), "--table", "mac");
         assertEquals(List.of("1904-01-17", "1904-03-02", "1903-12-31"), rows("TABLE mac"));
+    }
+
+    private static String iso(int style, String value) {
+        return "<c t='d' s='" + style + "'><v>" + value + "</v></c>";
+    }
+
+    /** Reads a sheet of one row, without the time that an import takes. */
+    private String read(String... cells) throws IOException {
+        try (SourceFile file = SourceFile.of(workbook(row(1, "a", "b") + row(2, cells)));
+                RowSource in = new RowFile(file, new ReadOptions()).open()) {
+            return String.join("|", in.next().values());
+        }
+    }
+
+    @Test
+    void timeBeyondADayIsADurationUnlessItHidesADate() throws Exception {
+        assertEquals(
+                "24:00:00|-06:00:00|2024-01-31T12:00:00|1900-02-29",
+                read(number(3, "1"), number(3, "-0.25"), number(3, "45322.5"), number(1, "60")));
+    }
+
+    @Test
+    void strictWorkbookKeepsItsTextsAndIsoDates() throws Exception {
+        relationships = "http://purl.oclc.org/ooxml/officeDocument/relationships";
+        properties = "<workbookPr dateCompatibility='0'/><extLst><ext><workbookPr/></ext></extLst>";
+        assertEquals("a & b|2024-02-29", read("<c t='s'><v>0</v></c>", iso(0, "2024-02-29T00:00:00.000Z")));
+        assertEquals(
+                "08:30:00|36:00:00|25:00:00",
+                read(iso(3, "08:29:59.99999999999680"), iso(6, "1899-12-31T12:00:00"), iso(6, "PT25H")));
+        assertEquals(
+                "2024-03-01|2024-03-01T00:00:00+02:00",
+                read(iso(2, "2024-02-29T24:00"), iso(2, "2024-03-01T00:00+02:00")));
+    }
+
+    @Test
+    void arrayFormulaGivesItsStoredResultsWhateverItsRange() throws Exception {
+        assertEquals("1|2", read("<c><f t='array' ref='2:2'>X</f><v>1</v></c>", number(0, "2")));
+    }
+
+    @Test
+    void cellWithoutACertainValueIsRefused() {
+        for (String cell : List.of(iso(1, "2023-02-29"), iso(1, "45322"), number(99, "1"), "<c r='A2'><v>1</v></c>")) {
+            assertContains(
+                    assertThrows(CliException.class, () -> read("x", cell)).getMessage(), "(line 2: ");
+        }
     }
 
     @Test

@@ -43,7 +43,7 @@ public final class RowFile {
     public RowFile(SourceFile file, ReadOptions options) throws IOException {
         this.file = file;
         this.options = options;
-        this.sheet = SheetRows.isWorkbook(file) ? SheetRows.detect(file, options) : null;
+        this.sheet = WorkbookFile.isWorkbook(file) ? SheetRows.detect(file, options) : null;
         if (sheet != null) {
             this.charset = null;
             this.layout = null;
@@ -100,7 +100,7 @@ public final class RowFile {
 
     public RowSource open() throws IOException {
         if (sheet != null) {
-            return new SheetRows(file, sheet, options);
+            return new SheetRows(new WorkbookFile(file), sheet, options);
         }
         return layout == null ? new JsonRows(text(), hasObjectPerLine) : new CsvRows(text(), layout, options);
     }
@@ -132,7 +132,7 @@ public final class RowFile {
     public String description() {
         String header = options.noHeader ? ", no header" : ", header in line " + firstLine();
         if (sheet != null) {
-            return "workbook, sheet " + SourceRow.shown(sheet.sheet()) + header;
+            return "workbook, sheet " + SourceRow.shown(sheet.sheet().name()) + header;
         }
         String text = (layout == null ? "JSON" : "CSV")
                 + (file.isCompressed() ? ", gzip, " : ", ")

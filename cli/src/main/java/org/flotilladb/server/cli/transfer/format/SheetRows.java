@@ -1,116 +1,60 @@
 package org.flotilladb.server.cli.transfer.format;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipException;
-import java.util.zip.ZipFile;
-import org.dhatim.fastexcel.reader.Cell;
-import org.dhatim.fastexcel.reader.ReadableWorkbook;
-import org.dhatim.fastexcel.reader.ReadingOptions;
-import org.dhatim.fastexcel.reader.Row;
-import org.dhatim.fastexcel.reader.Sheet;
-import org.dhatim.fastexcel.reader.SheetVisibility;
+import javax.xml.stream.XMLStreamException;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.transfer.format.WorkbookFile.Sheet;
 
 /** Reads the rows of a sheet of an .xlsx workbook. The number of a row serves as its line. Used by one thread at a time. */
 final class SheetRows implements RowSource {
-    /** The library keeps the texts of a workbook on the heap, as strings. */
-    private static final int HEAP_FRACTION = 4;
+    private static final Pattern CELL = Pattern.compile("\\$?([A-Za-z]{1,3})\\$?(\\d{1,9})");
 
-    private static final Pattern PROGRAM = Pattern.compile("fileVersion[^>]*\\sappName=[\"']([^\"']*)");
+    /** @param firstLine the row of the header, or the first row if there is no header */
+    record Layout(Sheet sheet, long firstLine) {}
 
-    /**
-     * @param firstLine the row of the header, or the first row if there is no header
-     * @param program the spreadsheet program that has saved the workbook; empty if a library has written it
-     */
-    record Layout(String sheet, long firstLine, String program) {}
-
-    private final ReadableWorkbook workbook;
+    private final WorkbookFile workbook;
+    private final WorkbookPart xml;
     private final ReadOptions options;
     private final long firstLine;
-    private final LocalDate dayZero;
-    private final boolean isCalculated;
-    private final Iterator<Row> rows;
     private final SkippedLines skipped = new SkippedLines();
+
+    /** The cells of the current row. */
+    private final String[] values = new String[SourceRow.MAX_COLUMNS];
+
+    private final SourceRow.Kind[] kinds = new SourceRow.Kind[SourceRow.MAX_COLUMNS];
 
     private List<String> names = List.of();
     private long line;
     private long firstEmptyFormulaLine;
-
-    SheetRows(SourceFile file, Layout layout, ReadOptions options) throws IOException {
-        this(open(file), layout, options);
-    }
+    private long mergedCount;
+    private String firstMerged;
 
     /** Closing the rows closes the workbook. */
-    private SheetRows(ReadableWorkbook workbook, Layout layout, ReadOptions options) throws IOException {
+    SheetRows(WorkbookFile workbook, Layout layout, ReadOptions options) throws IOException {
         this.workbook = workbook;
         this.options = options;
         this.firstLine = layout.firstLine();
-        this.dayZero = CellText.dayZero(layout.program(), workbook.isDate1904());
-        this.isCalculated = !layout.program().isEmpty();
         try {
-            this.rows = workbook.findSheet(layout.sheet())
-                    .orElseThrow()
-                    .openStream()
-                    .iterator();
-        } catch (IOException | RuntimeException e) {
+            this.xml = workbook.open(layout.sheet().part());
+        } catch (IOException | XMLStreamException | RuntimeException e) {
             workbook.close();
-            throw unreadable(e);
+            throw WorkbookFile.unreadable("", e);
         }
-    }
-
-    /** Throws if it is a workbook whose texts do not fit the heap. */
-    static boolean isWorkbook(SourceFile file) throws IOException {
-        if (file.isCompressed() || !file.head().startsWith("PK\3\4")) {
-            return false;
-        }
-        try (ZipFile zip = new ZipFile(file.path().toFile())) {
-            ZipEntry texts = zip.getEntry("xl/sharedStrings.xml");
-            if (texts != null && texts.getSize() > Runtime.getRuntime().maxMemory() / HEAP_FRACTION) {
-                throw new CliException(
-                        "the texts of this workbook have " + (texts.getSize() >> 20) + " MB, and need " + HEAP_FRACTION
-                                + " times as much heap; raise -Xmx in FLOTILLA_JAVA_OPTS, or save the sheet as CSV");
-            }
-            return zip.getEntry("xl/workbook.xml") != null;
-        } catch (ZipException e) {
-            throw SourceFile.damaged("this workbook or ZIP archive", e);
-        }
-    }
-
-    private static ReadableWorkbook open(SourceFile file) {
-        try {
-            // Only its format tells a date from a number.
-            return new ReadableWorkbook(file.path().toFile(), new ReadingOptions(true, false));
-        } catch (IOException | RuntimeException e) {
-            throw unreadable(e);
-        }
-    }
-
-    private static CliException unreadable(Exception cause) {
-        return cause instanceof CliException known
-                ? known
-                : new CliException(
-                        "cannot read this workbook (" + cause.getMessage()
-                                + "); save it again as .xlsx, or save the sheet as CSV",
-                        cause);
     }
 
     /** Chooses the sheet, and finds its header as in a CSV file. */
     static Layout detect(SourceFile file, ReadOptions options) throws IOException {
         Layout stated;
         List<SourceRow> sample = new ArrayList<>();
-        try (ReadableWorkbook workbook = open(file)) {
-            stated = new Layout(chooseSheet(workbook, options), options.firstLine(), programOf(file));
+        try (WorkbookFile workbook = new WorkbookFile(file)) {
+            stated = new Layout(chooseSheet(workbook, options), options.firstLine());
             SheetRows in = new SheetRows(workbook, stated, options);
             long before = 0;
             for (SourceRow row = in.nextLine();
@@ -125,35 +69,26 @@ final class SheetRows implements RowSource {
         }
         int width = sample.stream().mapToInt(CsvLayout::used).max().orElse(1);
         sample.replaceAll(row -> new SourceRow(row.line(), Arrays.copyOf(row.values(), width), null, null));
-        return new Layout(
-                stated.sheet(), CsvLayout.firstLine(sample, width, stated.firstLine(), options), stated.program());
+        return new Layout(stated.sheet(), CsvLayout.firstLine(sample, width, stated.firstLine(), options));
     }
 
-    private static String programOf(SourceFile file) throws IOException {
-        try (ZipFile zip = new ZipFile(file.path().toFile())) {
-            byte[] head = zip.getInputStream(zip.getEntry("xl/workbook.xml")).readNBytes(SourceFile.HEAD_BYTES);
-            Matcher name = PROGRAM.matcher(new String(head, StandardCharsets.UTF_8));
-            return name.find() ? name.group(1) : "";
-        }
-    }
-
-    private static String chooseSheet(ReadableWorkbook workbook, ReadOptions options) throws IOException {
-        List<Sheet> sheets = workbook.getSheets().toList();
-        List<String> chosen = new ArrayList<>();
+    private static Sheet chooseSheet(WorkbookFile workbook, ReadOptions options) throws IOException {
+        List<Sheet> sheets = workbook.sheets();
+        List<Sheet> chosen = new ArrayList<>();
         for (Sheet sheet : sheets) {
             if (options.sheet != null
-                    ? sheet.getName().equalsIgnoreCase(options.sheet)
-                    : sheet.getVisibility() == SheetVisibility.VISIBLE && hasValues(workbook, sheet, options)) {
+                    ? sheet.name().equalsIgnoreCase(options.sheet)
+                    : sheet.isVisible() && hasValues(workbook, sheet, options)) {
                 if (options.sheet != null && !hasValues(workbook, sheet, options)) {
-                    throw new CliException("the sheet " + SourceRow.shown(sheet.getName())
+                    throw new CliException("the sheet " + SourceRow.shown(sheet.name())
                             + " is empty; choose another one with --sheet");
                 }
-                chosen.add(sheet.getName());
+                chosen.add(sheet);
             }
         }
         if (chosen.isEmpty() && options.sheet != null) {
-            throw new UsageException("the workbook has no sheet " + SourceRow.shown(options.sheet) + "; it has "
-                    + listed(sheets.stream().map(Sheet::getName).toList()));
+            throw new UsageException(
+                    "the workbook has no sheet " + SourceRow.shown(options.sheet) + "; it has " + listed(sheets));
         } else if (chosen.size() != 1) {
             throw new CliException(
                     chosen.isEmpty()
@@ -163,12 +98,13 @@ final class SheetRows implements RowSource {
         return chosen.get(0);
     }
 
-    private static boolean hasValues(ReadableWorkbook workbook, Sheet sheet, ReadOptions options) throws IOException {
-        return new SheetRows(workbook, new Layout(sheet.getName(), 1, ""), options).nextLine() != null;
+    private static boolean hasValues(WorkbookFile workbook, Sheet sheet, ReadOptions options) throws IOException {
+        return new SheetRows(workbook, new Layout(sheet, 1), options).nextLine() != null;
     }
 
-    private static String listed(List<String> sheets) {
-        return String.join(", ", sheets.stream().map(SourceRow::shown).toList());
+    private static String listed(List<Sheet> sheets) {
+        return String.join(
+                ", ", sheets.stream().map(Sheet::name).map(SourceRow::shown).toList());
     }
 
     @Override
@@ -193,47 +129,102 @@ final class SheetRows implements RowSource {
     /** Returns the next row with a value, from the first line on. */
     private SourceRow nextLine() {
         try {
-            while (rows.hasNext()) {
-                SourceRow row = convert(rows.next());
-                if (row.values().length > 0 && line >= firstLine) {
-                    return row;
+            do {
+                while (xml.nextChild(2)) {
+                    if (xml.name().equals("mergeCell")) {
+                        countMerged(xml.attribute("ref", ""));
+                    } else if (xml.name().equals("row")) {
+                        SourceRow row = readRow();
+                        if (row.values().length > 0 && line >= firstLine) {
+                            return row;
+                        }
+                        skipped.add(row, ',');
+                    }
                 }
-                skipped.add(row, ',');
-            }
+            } while (xml.nextChild(1));
             return null;
-        } catch (RuntimeException e) {
-            throw unreadable(e);
+        } catch (XMLStreamException | RuntimeException e) {
+            throw WorkbookFile.unreadable("line " + Math.max(1, line) + ": ", e);
         }
     }
 
-    private SourceRow convert(Row cells) {
-        // The number of a row is optional.
-        line = Math.max(line + 1, cells.getRowNum());
-        String[] values = new String[cells.getCellCount()];
-        SourceRow.Kind[] kinds = new SourceRow.Kind[values.length];
+    private void countMerged(String range) {
+        Matcher last = CELL.matcher(range.substring(range.indexOf(':') + 1));
+        boolean isInTitle = last.matches() && Long.parseLong(last.group(2)) < firstLine;
+        if (!isInTitle && mergedCount++ == 0) {
+            firstMerged = range;
+        }
+    }
+
+    /** The number of a row and the address of a cell are optional. */
+    private SourceRow readRow() throws XMLStreamException {
+        line = Math.max(line + 1, xml.number("r"));
+        int column = -1;
+        int used = 0;
         long lengthChars = 0;
-        for (Cell cell : cells) {
-            if (cell != null && cell.getValue() != null) {
-                CellText text = CellText.of(cell, dayZero);
-                values[cell.getColumnIndex()] = text.value().isEmpty() ? null : text.value();
-                kinds[cell.getColumnIndex()] = text.kind();
-                lengthChars += text.value().length();
-            } else if (cell != null && lacksResult(cell) && firstEmptyFormulaLine == 0) {
-                firstEmptyFormulaLine = line;
+        for (int depth = xml.depth(); xml.nextChild(depth, "c"); ) {
+            String address = xml.attribute("r", "");
+            column = address.isEmpty() ? column + 1 : columnOf(address);
+            CellText cell = readCell();
+            if (cell == null || cell.value().isEmpty()) {
+                continue;
+            }
+            lengthChars += cell.value().length();
+            if (column >= SourceRow.MAX_COLUMNS) {
+                throw SourceRow.tooWide(line);
+            } else if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
+                throw SourceRow.tooLong(line);
+            } else if (values[column] != null) {
+                throw new XMLStreamException("column " + (column + 1) + " has two values");
+            }
+            values[column] = cell.value();
+            kinds[column] = cell.kind();
+            used = Math.max(used, column + 1);
+        }
+        SourceRow row = new SourceRow(line, Arrays.copyOf(values, used), Arrays.copyOf(kinds, used), null);
+        Arrays.fill(values, 0, used, null);
+        Arrays.fill(kinds, 0, used, null);
+        return row;
+    }
+
+    private static int columnOf(String address) throws XMLStreamException {
+        Matcher cell = CELL.matcher(address);
+        if (!cell.matches()) {
+            throw new XMLStreamException(SourceRow.shown(address) + " is not the address of a cell");
+        }
+        int number = 0;
+        for (int i = cell.start(1); i < cell.end(1); i++) {
+            number = number * 26 + Character.toUpperCase(address.charAt(i)) - 'A' + 1;
+        }
+        return number - 1;
+    }
+
+    /** Returns null for a cell without a value. */
+    private CellText readCell() throws XMLStreamException {
+        String type = xml.attribute("t", "n");
+        int style = xml.number("s");
+        String stored = null;
+        boolean hasFormula = false;
+        for (int depth = xml.depth(); xml.nextChild(depth); ) {
+            switch (xml.name()) {
+                case "f" -> hasFormula = true;
+                case "v" -> stored = stored == null ? xml.text() : stored;
+                case "is" -> {
+                    type = "inlineStr";
+                    stored = xml.text();
+                }
+                default -> {}
             }
         }
-        int used = CsvLayout.used(new SourceRow(line, values, kinds, null));
-        if (used > SourceRow.MAX_COLUMNS) {
-            throw SourceRow.tooWide(line);
-        } else if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
-            throw SourceRow.tooLong(line);
+        if (stored != null && !stored.isEmpty()) {
+            return workbook.cell(type, style, stored);
         }
-        return new SourceRow(line, Arrays.copyOf(values, used), Arrays.copyOf(kinds, used), null);
-    }
-
-    /** An empty result is an empty text, except from libraries, which write it for each formula. */
-    private boolean lacksResult(Cell cell) {
-        return cell.getFormula() != null && (cell.getRawValue() == null || !isCalculated);
+        // An empty result is an empty text, except from libraries, which write it for each formula.
+        boolean isEmptyText = stored != null && !type.equals("n") && workbook.isCalculated();
+        if (hasFormula && !isEmptyText && firstEmptyFormulaLine == 0) {
+            firstEmptyFormulaLine = line;
+        }
+        return null;
     }
 
     @Override
@@ -247,6 +238,11 @@ final class SheetRows implements RowSource {
         if (firstEmptyFormulaLine > 0) {
             notes.add("Formulas without a stored result are NULL, first in line " + firstEmptyFormulaLine
                     + ". A spreadsheet program stores the results when it saves the file.");
+        }
+        if (mergedCount > 0) {
+            notes.add("Merged cells have their value only in the first cell, and their empty cells are NULL: "
+                    + SourceRow.shown(firstMerged) + (mergedCount > 1 ? " and " + (mergedCount - 1) + " more" : "")
+                    + ". To repeat a value, unmerge and fill its cells.");
         }
         return notes;
     }
