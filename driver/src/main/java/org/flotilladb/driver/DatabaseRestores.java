@@ -77,6 +77,13 @@ public final class DatabaseRestores {
 
     /** Restores the database if it does not exist, and sets its schedule as the URL says. Returns a warning, or null. */
     static String start(JdbcUrl url, RestoreSource source, KeySpace keySpace, String name) throws SQLException {
+        if (source.mode() == RestoreSource.Mode.HOME
+                && source.location()
+                        .replace(File.separatorChar, '/')
+                        .startsWith(url.path().toString().replace(File.separatorChar, '/') + "/")) {
+            throw UrlSettings.error(
+                    "BACKUPS lies in the data directory, and would be lost with it: choose another place.");
+        }
         if (url.flag(UrlSetting.IFEXISTS) && !SqlDatabases.names(keySpace).contains(name)) {
             return null;
         }

@@ -39,9 +39,12 @@ public final class NewDatabases {
     public static void createMainIfMissing(
             KeySpace keySpace, String name, String user, List<String> names, FirstLogin login) throws SQLException {
         if (!name.equals(DatabaseUsers.MAIN)
-                && !names.contains(DatabaseUsers.MAIN)
                 && user.equals(DatabaseUsers.INITIAL_ADMIN)
-                && DatabaseUsers.read(keySpace, name, null).find(DatabaseUsers.INITIAL_ADMIN) == null) {
+                && DatabaseUsers.read(keySpace, name, null).find(DatabaseUsers.INITIAL_ADMIN) == null
+                // A server with --backups creates main without a user.
+                && (!names.contains(DatabaseUsers.MAIN)
+                        || DatabaseUsers.read(keySpace, DatabaseUsers.MAIN, null)
+                                .isEmpty())) {
             try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
                 login.open(main).close();
             }

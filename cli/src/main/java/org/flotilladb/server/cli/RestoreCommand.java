@@ -114,6 +114,13 @@ public final class RestoreCommand implements Callable<Integer> {
         if (choose != null && at != null) {
             throw new UsageException("--choose takes the time itself: omit --at");
         }
+        String moment = replace ? at : choose;
+        if (moment != null
+                && !StoredBackups.isPosition(moment.strip())
+                && time(moment).isAfter(Instant.now())) {
+            throw new UsageException(
+                    "the time " + time(moment) + " is in the future: check its date and its time zone");
+        }
         if (source.startsWith("jdbc:")) {
             throw new UsageException("the backup comes first: flotilla restore SOURCE URL");
         }

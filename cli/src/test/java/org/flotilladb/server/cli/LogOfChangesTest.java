@@ -359,6 +359,8 @@ class LogOfChangesTest {
             run("INSERT INTO t VALUES 2");
             shop.close();
         }
+        assertContains("is in the future", restore("--choose", "2999-01-01"));
+        assertContains("no database shop to replace", restore(url("typo"), "--replace"));
         assertContains("does not keep its backups in", restore(url("first"), "--replace"));
         replaceBy(url("second") + ";BACKUPS=" + backups);
         assertEquals("1,2", run(IDS));

@@ -53,7 +53,8 @@ public final class DatabaseDirectory {
     public static KeySpaceException unfinishedRestore(String name) {
         return new KeySpaceException(
                 FailureKind.REFUSED,
-                "The restore of the database " + name + " has not finished. If it was interrupted, run"
+                "The restore of the database " + name
+                        + " has not finished: wait for it. If its command was interrupted, run"
                         + " './flotilla restore' again, or remove its data with the option --discard.");
     }
 

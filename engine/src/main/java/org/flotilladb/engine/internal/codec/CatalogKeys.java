@@ -177,6 +177,16 @@ public final class CatalogKeys {
         return meta(database, 'b').add('l').toBytes();
     }
 
+    /** Keeps the value of {@link #backupLogState} from a change of the place until the first backup there. */
+    public static byte[] formerLogState(long database) {
+        return meta(database, 'b').add('f').toBytes();
+    }
+
+    /** The key that exists after a start as a copy. A schedule that is set afterwards is the copy's own. */
+    public static byte[] startedAsCopy(long database) {
+        return meta(database, 'b').add('c').toBytes();
+    }
+
     /** The key of the settings of the cluster, which a successor of the database gets from its backups. */
     public static byte[] savedSettings(long database) {
         return meta(database, 'f').toBytes();

@@ -17,7 +17,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 /** Reads the locations of backups in statements and URLs, where no shell has expanded them. Stateless. */
 public final class BackupPaths {
     /** One letter is a drive of Windows. */
-    private static final Pattern SCHEME = Pattern.compile("\\s*([A-Za-z][A-Za-z0-9+.-]+:[/\\\\]+)");
+    private static final Pattern SCHEME = Pattern.compile("\\s*([A-Za-z][A-Za-z0-9+.-]+:[/\\\\]+|[sS]3:)");
 
     private static final String BUCKET = "s3://";
 

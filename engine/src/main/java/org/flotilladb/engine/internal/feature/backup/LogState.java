@@ -64,7 +64,16 @@ record LogState(
 
     /** Returns null if no log runs. */
     static LogState find(KeyTransaction reader, long database) {
-        byte[] stored = reader.get(CatalogKeys.backupLogState(database));
+        return of(reader.get(CatalogKeys.backupLogState(database)));
+    }
+
+    /** A new path may lead to the same files, and only the former log shows whether the directory is behind them. */
+    static LogState findRunningOrFormer(KeyTransaction reader, long database) {
+        LogState running = find(reader, database);
+        return running != null ? running : of(reader.get(CatalogKeys.formerLogState(database)));
+    }
+
+    private static LogState of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
         return in == null || in.number() != FORMAT
                 ? null

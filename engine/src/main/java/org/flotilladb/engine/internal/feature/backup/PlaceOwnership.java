@@ -156,7 +156,7 @@ final class PlaceOwnership {
     /** Begins a new run if the place has files of this one with commits that the database lacks. */
     private DatabaseIdentity forkIfBehind(DatabaseIdentity own, RunHistory history, boolean mayFork)
             throws IOException {
-        LogState log = transactions.read(reader -> LogState.find(reader, source.id()));
+        LogState log = transactions.read(reader -> LogState.findRunningOrFormer(reader, source.id()));
         boolean hasLog = log != null && log.identity() == own.id();
         List<LogFile> later = hasLog ? history.log().path(own.id(), log.upToTs(), Long.MAX_VALUE) : List.of();
         int shared = LogAppend.countOwn(source, history.place(), later);

@@ -132,6 +132,10 @@ public final class ScheduleFunctions {
                 if (former == null || !former.hasLog() || (wanted != null && wanted.continuesLogOf(former))) {
                     return 0;
                 }
+                byte[] log = transaction.get(CatalogKeys.backupLogState(database.id()));
+                if (wanted != null && log != null) {
+                    transaction.put(CatalogKeys.formerLogState(database.id()), log);
+                }
                 transaction.delete(CatalogKeys.backupLogState(database.id()));
                 return 1;
             });

@@ -317,10 +317,12 @@ final class ScheduledDatabase {
         String former = state.formerPlace();
         String warning = "";
         try {
-            former = former.isEmpty()
-                            || BackupErrors.converted(former, () -> markMoved(state.formerPlace(), schedule, run))
-                    ? ""
-                    : former;
+            // Until the new place has a backup, the former one has the newest state.
+            if (!former.isEmpty()
+                    && state.backupMs() != 0
+                    && BackupErrors.converted(former, () -> markMoved(state.formerPlace(), schedule, run))) {
+                former = "";
+            }
         } catch (SQLException e) {
             warning = "A start from the former place would restore an old state. " + e.getMessage();
         }
@@ -361,6 +363,7 @@ final class ScheduledDatabase {
 
     Optional<BackupSchedules.LastFailure> takeLast(BackupSchedule schedule, boolean acceptsVanished) {
         ScheduleState state = source.transactions().read(this::state);
+        ScheduleState after = state;
         try {
             if (acceptsVanished && state.hasFailed()) {
                 LOG.error(
@@ -373,7 +376,7 @@ final class ScheduledDatabase {
                     () -> requirePlace(schedule, acceptsVanished ? ScheduleState.NEW : state, true));
             // After a failure the log may lack a file, or its backup.
             if (state.failedMs() != 0 || history.backups().last() == null || !new BackupLog(source, host).endFrozen()) {
-                write(schedule, null);
+                after = state.succeeded(write(schedule, null));
             }
         } catch (SQLException e) {
             boolean isRefused = FailureKind.REFUSED.sqlState().equals(e.getSQLState())
@@ -381,7 +384,7 @@ final class ScheduledDatabase {
             return Optional.of(new BackupSchedules.LastFailure(e.getMessage(), state.backupMs() != 0 && !isRefused));
         }
         // A process that ends has no time for the thousands of files of a log.
-        String warning = tidy(schedule, state, !schedule.hasLog(), true).warning();
+        String warning = tidy(schedule, after, !schedule.hasLog(), true).warning();
         if (!warning.isEmpty()) {
             LOG.warn("The backups of the database {} have a warning: {}", source.name(), warning);
         }
@@ -406,6 +409,7 @@ final class ScheduledDatabase {
             }
             try {
                 if (after.failedMs() == 0) {
+                    transaction.delete(CatalogKeys.formerLogState(source.id()));
                     job.finish(transaction);
                 } else {
                     job.fail(transaction, after.result(), false);

@@ -48,11 +48,9 @@ public final class StartedDatabase {
         BackupSchedule schedule = database.schedule();
         boolean writesThere = schedule != null && schedule.place().isSameAs(place);
         String missed = checkNotMissed();
-        if (start.mode() == Mode.COPY) {
-            return becomeCopy(writesThere)
-                    ? "The database " + database.name() + " is now a copy: its backups to " + place
-                            + " have ended, and its scheduled statements are paused."
-                    : missed;
+        if (followCopySetting(writesThere) && schedule != null) {
+            return "The database " + database.name() + " is now a copy: its backups to " + schedule.directory()
+                    + " have ended, and its scheduled statements are paused.";
         } else if (start.mode() == Mode.HOME && !writesThere) {
             long nowMs = database.nowMs().getAsLong();
             ScheduleFunctions.store(
@@ -61,8 +59,15 @@ public final class StartedDatabase {
                             ? BackupSchedule.byDefault(place, nowMs)
                             : before.at(place).since(nowMs).after(before));
         }
-        if (missed != null || schedule == null || writesThere) {
+        if (missed != null || schedule == null || start.mode() == Mode.COPY) {
             return missed;
+        } else if (writesThere) {
+            return database.transactions()
+                    .read(reader -> ScheduleStatus.of(reader, database.id()))
+                    .filter(ScheduleStatus::hasFailed)
+                    .map(status -> "The backups of " + database.name() + " have failed at their last attempt. "
+                            + status.message())
+                    .orElse(null);
         }
         return start.mode() == Mode.HOME
                 ? "The backups of " + database.name() + " move from " + schedule.directory() + " to " + place
@@ -71,20 +76,27 @@ public final class StartedDatabase {
                         + place + ". A start without data would not find them.";
     }
 
-    /** The directory may be a clone of that of the original, or the result of a restore that could still succeed it. */
-    private boolean becomeCopy(boolean writesThere) throws SQLException {
-        database.ownership(false).change((transaction, identity) -> {
-            if (writesThere) {
-                transaction.put(CatalogKeys.schedulesPaused(database.id()), StoredNumber.toBytes(1));
-            }
-            return writesThere
-                    ? identity.ofTwin()
-                    : identity.withRights(DatabaseIdentity.Claim.NONE, identity.granted());
-        });
-        if (writesThere) {
+    /** Returns whether the database has become a copy now. Its directory may be a clone of the original's, whatever place the URL names. */
+    private boolean followCopySetting(boolean writesThere) throws SQLException {
+        byte[] key = CatalogKeys.startedAsCopy(database.id());
+        boolean wasCopy = database.transactions().read(reader -> reader.get(key)) != null;
+        boolean becomesCopy = start.mode() == Mode.COPY && (writesThere || !wasCopy);
+        if (becomesCopy) {
             ScheduleFunctions.store(database, before -> null);
+            database.ownership(false).change((transaction, identity) -> {
+                transaction.put(key, StoredNumber.toBytes(1));
+                if (!wasCopy) {
+                    transaction.put(CatalogKeys.schedulesPaused(database.id()), StoredNumber.toBytes(1));
+                }
+                return identity.ofTwin();
+            });
+        } else if (wasCopy && start.mode() != Mode.COPY) {
+            database.transactions().run(transaction -> {
+                transaction.delete(key);
+                return 0;
+            });
         }
-        return writesThere;
+        return becomesCopy;
     }
 
     /**

@@ -104,16 +104,21 @@ final class Succession {
         }
     }
 
-    /** Returns the number of the database that a restore may replace with its data, because they are in this place; or 0 if there is none. */
+    /** Returns the number of the database that a restore may replace with its data, because they are in this place. */
     long replaceable() throws IOException, SQLException {
-        if (former != null && !(target.keySpace().allowsBackupRuns() && isOfThisPlace())) {
+        if (former == null) {
+            throw BackupErrors.refused("There is no database " + target.database()
+                    + " to replace: check the URL. If its directory is lost, use --choose.");
+        } else if (!(target.keySpace().allowsBackupRuns() && isOfThisPlace())) {
             throw BackupErrors.refused("The database " + target.database()
                     + " is not replaced, because its present state could not be restored again. "
                     + (target.keySpace().allowsBackupRuns()
-                            ? "It does not keep its backups in " + point.place() + ": check the place and the URL."
+                            ? "It does not keep its backups in " + point.place()
+                                    + ": check the place and the URL. If another run was chosen there, first run "
+                                    + RunHistory.takeOverCall(point.place()) + " in this database."
                             : "Finish the upgrade of all nodes."));
         }
-        return former == null ? 0 : former.id();
+        return former.id();
     }
 
     private boolean isOfThisPlace() throws IOException {
@@ -166,7 +171,7 @@ final class Succession {
         BackupSource restored = BackupSource.of(target.keySpace(), staged.number(), target.database(), clock);
         boolean goesBack = isOfThisPlace();
         boolean follows = !goesBack && followsOriginal(wasNewest);
-        BackupSchedule schedule = nextSchedule();
+        BackupSchedule schedule = nextSchedule(follows);
         boolean writesHere =
                 schedule != null && point.isInHistory() && schedule.place().isSameAs(point.place());
         boolean succeeds = follows && (schedule == null ? mode != null : writesHere);
@@ -177,6 +182,10 @@ final class Succession {
                 && schedule.hasLog()
                 && base.header().timestamp() != 0;
         LogState formerLog = goesBack ? saveFormer(writesHere, staged.replacesData()) : null;
+        boolean wasChosen = succeeds && new RunHistory(point.place()).isChosenStart(point.run(), point.timestamp());
+        if (wasChosen && schedule != null) {
+            notes.add("The database has the schedule of the chosen state: " + schedule.describe() + ".");
+        }
         if (succeeds) {
             SavedSettings.apply(restored, listener);
         }
@@ -204,7 +213,7 @@ final class Succession {
                 LogState.ofNewRun(mark.run(), base.info().isEncrypted(), mark.startTs(), mark.timeMs(), logBytes)
                         .store(transaction, id);
             }
-            values.endJobs(transaction, id, succeeds, notes);
+            values.endJobs(transaction, id, succeeds && !wasChosen, notes);
             pauseOrNote(transaction, id, succeeds || goesBack);
         });
         new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {
@@ -231,7 +240,7 @@ final class Succession {
     }
 
     /** A database keeps its schedule when a restore replaces it. Null for none. */
-    private BackupSchedule nextSchedule() {
+    private BackupSchedule nextSchedule(boolean follows) {
         BackupSchedule original = values.schedule();
         if (mode == Mode.HOME) {
             return original == null
@@ -244,7 +253,9 @@ final class Succession {
         BackupSchedule kept = former == null ? null : former.schedule();
         if (kept == null && original != null && mode != Mode.COPY) {
             notes.add(
-                    "The restored database has no schedule for backups. If it takes the place of its original, open it with BACKUPS, or call FLOTILLA_SCHEDULE_BACKUP.");
+                    "The restored database is a copy, and has no schedule for backups. If it should take the place of its original, "
+                            + (follows ? "" : "run " + RunHistory.takeOverCall(point.place()) + " in it, and ")
+                            + "open it with BACKUPS.");
         }
         return kept;
     }

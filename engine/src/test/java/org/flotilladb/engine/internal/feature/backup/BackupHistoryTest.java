@@ -2,13 +2,18 @@ package org.flotilladb.engine.internal.feature.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.s3.FakeBucket;
+import org.flotilladb.engine.memory.MemoryCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,5 +69,34 @@ class BackupHistoryTest {
         } finally {
             HistoryRule.OFF.remove();
         }
+    }
+
+    @Test
+    void olderDirectoryForksAlsoIfThePlaceHasANewPath() throws Exception {
+        OperatedDatabase original = running(new MemoryCluster().withHistory(1), "old");
+        MemoryCluster snapshot = original.disks.copy();
+        original.write(1, 1);
+        original.scheduler.pollLogs(true);
+        Files.move(folder.resolve("old"), folder.resolve("new"));
+        String status = running(snapshot, "new").status().message();
+        assertTrue(status.contains("has forked"), status);
+    }
+
+    @Test
+    void formerPlaceServesStartsUntilTheNewOneHasABackup() throws Exception {
+        OperatedDatabase original = running(new MemoryCluster().withHistory(1), "old");
+        original.write(1, 7);
+        original.scheduler.pollLogs(true);
+        Files.createFile(folder.resolve("new"));
+        assertTrue(running(original.disks, "new").status().hasFailed());
+        assertEquals(
+                List.of(7L), running(new MemoryCluster().withHistory(2), "old").content());
+    }
+
+    private OperatedDatabase running(MemoryCluster disks, String place) throws SQLException {
+        OperatedDatabase database = new OperatedDatabase(disks, BackupClock.SYSTEM)
+                .start(folder.resolve(place).toString(), RestoreSource.Mode.HOME);
+        database.scheduler.poll();
+        return database;
     }
 }

@@ -28,7 +28,6 @@ import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.file.StateReader;
 import org.flotilladb.engine.internal.feature.backup.file.Timeline;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
-import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.memory.MemoryCluster;
@@ -41,6 +40,7 @@ final class OperatorStory {
     private static final long DAY_MS = 86_400_000;
     private static final long INTERVAL_MS = 10_000;
     private static final long CHECK_MS = 30_000;
+    private static final long LONGEST_FILE_MS = DAY_MS / 2 + 600_000;
     private static final int KEEP = 3;
 
     private enum Episode {
@@ -339,9 +339,15 @@ final class OperatorStory {
         end(production);
         OperatedDatabase copy = process(random.nextBoolean() ? newDisks() : production.disks.copy(), 0)
                 .start(place, Mode.COPY);
+        // The URL of a clone may name a mirror of the place.
+        OperatedDatabase clone = run(process(production.disks.copy(), 0).start(root + "/mirror", Mode.COPY));
+        commit(clone);
+        tick();
+        kill(clone);
         assertEquals(production.content(), copy.content());
         copy.schedule(place, KEEP, 1);
         checkWritesNothing(run(copy));
+        assertEquals(production.content(), contentOf(newest()));
         production = start(newDisks(), 0);
     }
 
@@ -427,7 +433,7 @@ final class OperatorStory {
         boolean isCertain = moment.isCertain
                 && shownAheadMs.entrySet().stream()
                         .noneMatch(shown -> shown.getKey() < moment.timeMs
-                                && moment.timeMs < shown.getValue() + 600_000
+                                && moment.timeMs < shown.getValue() + LONGEST_FILE_MS
                                 && shown.getValue() < nowMs + 600_000);
         try {
             RestorePoint point = timeline.at(moment.timeMs, nowMs);

@@ -237,6 +237,13 @@ class BatchJobTest {
             }
             check(successor, "SELECT SUM(n) FROM t", sum);
         }
+        StoredBackups.choose(folder.toString(), "0s", (phase, doneKeys, totalKeys, doneBytes) -> {});
+        try (SqlFixture target = new SqlFixture()) {
+            StoredBackups.start(
+                    new RestoreSource(folder.toString(), RestoreSource.Mode.EITHER, true),
+                    new RestoreTarget(target.cluster.process(), "main", SqlFixture.USER, "secret", false));
+            check(target.session(), "SELECT STATE FROM FLOTILLA.JOBS WHERE DESCRIPTION LIKE 'UPDATE%'", "CANCELLED");
+        }
     }
 
     @Test

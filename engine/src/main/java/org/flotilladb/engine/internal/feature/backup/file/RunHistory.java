@@ -205,6 +205,13 @@ public final class RunHistory {
                 && database() == run;
     }
 
+    /** Whether a state is one to which an administrator has gone back, without anything after it. */
+    public boolean isChosenStart(long run, long timestamp) {
+        return origin(run) != null
+                && origin(run).kind() == Kind.CHOSEN
+                && origin(run).startTs() == timestamp;
+    }
+
     /** The ends of the writers that have neither an end mark nor a successor, and so may still be running. */
     public Map<Long, Long> openEnds() throws IOException {
         Map<Long, Long> open = new HashMap<>();

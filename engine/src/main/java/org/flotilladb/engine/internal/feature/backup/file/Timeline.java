@@ -133,13 +133,14 @@ public final class Timeline {
 
     /** Takes the first moment at which a clock has shown the time, because a later one may have the error that the user wants to undo. */
     public RestorePoint at(long wantedMs, long nowMs) throws IOException {
-        long futureMs =
-                HistoryRule.FUTURE_IS_IGNORED.holds() ? Math.max(wantedMs, nowMs) + TOLERANCE_MS : Long.MAX_VALUE;
+        // If the newest file is from the future too, the clock of this process may be the wrong one.
+        boolean endsInThePast = points.isEmpty() || points.get(points.size() - 1).timeMs <= nowMs + TOLERANCE_MS;
+        long futureMs = endsInThePast && HistoryRule.FUTURE_IS_IGNORED.holds() ? nowMs + TOLERANCE_MS : Long.MAX_VALUE;
         Point best = null;
         for (Point point : points) {
             if (point.timeMs > wantedMs && point.timeMs <= futureMs) {
                 break;
-            } else if (point.timeMs <= wantedMs
+            } else if (point.timeMs <= futureMs
                     && (best == null || point.timeMs >= best.timeMs || !HistoryRule.TIME_NEVER_RUNS_BACKWARD.holds())) {
                 best = point;
             }
