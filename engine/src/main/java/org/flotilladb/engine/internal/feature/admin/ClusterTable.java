@@ -182,6 +182,12 @@ final class ClusterTable extends VirtualTable {
             super(ClusterTable.this, ClusterTable.this.getName() + "_SCAN", columns);
         }
 
+        /** Otherwise H2 searches once for each value of an IN, and gets all rows each time. */
+        @Override
+        public boolean isFindUsingFullTableScan() {
+            return true;
+        }
+
         @Override
         public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
             try {

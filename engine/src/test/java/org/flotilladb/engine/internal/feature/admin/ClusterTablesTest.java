@@ -50,6 +50,11 @@ class ClusterTablesTest {
                 "SELECT OPERATOR_ID, STATE, STEP, STEPS, RUNNING FROM FLOTILLA.OPERATORS WHERE RUNNING",
                 "5,RUNNING,1,0: add; 1: remove,TRUE");
         check(session, "SELECT * FROM FLOTILLA.PLACEMENT ORDER BY 1", "balance,true;replicas,3");
+        check(session, "SELECT COUNT(*) FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME IN ('balance', 'replicas')", "2");
+        check(
+                session,
+                "SELECT COUNT(*) FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME IN (SELECT * FROM VALUES 'balance', 'x')",
+                "1");
     }
 
     @Test
