@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.comparison;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -71,6 +72,7 @@ final class ComparedRun implements AutoCloseable {
     private final long seed;
     private final String user;
     private final int maxRows;
+    private final boolean hasTemporary;
     private final boolean hasSnapshots;
     private final boolean isLazy;
     private final List<String> history = new ArrayList<>();
@@ -105,7 +107,7 @@ final class ComparedRun implements AutoCloseable {
         this.urlOfNeighbor = place.urlOfNeighbor(nodes, seed);
         this.totals = totals;
         this.user = random.nextBoolean() ? StatementGrammar.USER : "SA";
-        boolean hasTemporary = user.equals("SA") && place != ComparedPlace.FILE && random.nextBoolean();
+        this.hasTemporary = user.equals("SA") && place != ComparedPlace.FILE && random.nextBoolean();
         this.grammar = new StatementGrammar(random, place != ComparedPlace.SESSION_AT_NODE, hasTemporary);
         this.linked = new LinkedGrammar(random, place != ComparedPlace.SESSION_AT_NODE);
         this.seed = seed;
@@ -263,7 +265,10 @@ final class ComparedRun implements AutoCloseable {
 
     private void maybeUseSavepoint() throws SQLException {
         if (!ours.getAutoCommit() && random.nextInt(5) == 0) {
-            same(hasSavepoint && random.nextInt(4) > 0 ? "ROLLBACK TO SAVEPOINT p" : "SAVEPOINT p");
+            same(
+                    hasSavepoint && random.nextInt(4) > 0 && !(hasTemporary && hasSnapshots)
+                            ? "ROLLBACK TO SAVEPOINT p"
+                            : "SAVEPOINT p");
             hasSavepoint = true;
             keepsCatalog = true;
         }

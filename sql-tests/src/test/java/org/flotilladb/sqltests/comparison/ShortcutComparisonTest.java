@@ -54,6 +54,21 @@ class ShortcutComparisonTest {
         }
     }
 
+    /** Temporary tables are H2's own. When H2 has mended this, a run with both may roll back to its savepoints. */
+    @Test
+    void h2SnapshotKeepsRowsAfterARollbackToASavepoint() throws SQLException {
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            ComparedRun.execute(h2, "CREATE LOCAL TEMPORARY TABLE own (id INT)");
+            h2.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            h2.setAutoCommit(false);
+            for (String sql : List.of(
+                    "SAVEPOINT p", "INSERT INTO own VALUES 5", "SELECT * FROM own", "ROLLBACK TO SAVEPOINT p")) {
+                ComparedRun.execute(h2, sql);
+            }
+            assertEquals(List.of("5"), ComparedRun.execute(h2, "SELECT id FROM own"));
+        }
+    }
+
     /** When H2 has mended this, the reference needs no triggers of its own. */
     @Test
     void h2CascadeMissesRowsThatItsStatementHasWritten() throws SQLException {
