@@ -137,7 +137,11 @@ final class BackupJob {
                                 != lineage.identity()) {
                     throw BackupErrors.refused("The database has begun a new run during this backup: take it again.");
                 }
-                return pending.publish().info();
+                BackupInfo info = pending.publish().info();
+                if (isScheduled) {
+                    before.markAsUsed();
+                }
+                return info;
             }
         });
         if (!full && before != null && before.backups().last() != null) {

@@ -332,7 +332,7 @@ final class ScheduledDatabase {
                 if (deletes
                         && history.writers().contains(run)
                         && history.rivals(run).isEmpty()) {
-                    history.markAsUsed();
+
                     new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs())
                             .deleteOld(history);
                 }

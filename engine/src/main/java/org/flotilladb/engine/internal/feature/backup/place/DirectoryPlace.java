@@ -22,10 +22,15 @@ import org.flotilladb.base.LocalFiles;
  * A directory of this machine. Only the owner of a file may read it, because a backup contains all rows and the hashes of passwords.
  *
  * @param directory absolute
+ * @param isFolder of a place, which it does not create again if its volume has vanished
  */
-public record DirectoryPlace(Path directory) implements BackupPlace {
+public record DirectoryPlace(Path directory, boolean isFolder) implements BackupPlace {
     private static final String SUFFIX = ".partial";
     private static final Pattern TEMPORARY = Pattern.compile("(.+)-\\d+" + Pattern.quote(SUFFIX));
+
+    public DirectoryPlace(Path directory) {
+        this(directory, false);
+    }
 
     @Override
     public String locate(String name) {
@@ -40,7 +45,7 @@ public record DirectoryPlace(Path directory) implements BackupPlace {
 
     @Override
     public DirectoryPlace below(String name) {
-        return new DirectoryPlace(directory.resolve(name));
+        return new DirectoryPlace(directory.resolve(name), true);
     }
 
     @Override
@@ -103,7 +108,11 @@ public record DirectoryPlace(Path directory) implements BackupPlace {
     @Override
     public BackupPlace.NewFile create(String name) throws IOException {
         if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory);
+            if (isFolder) {
+                Files.createDirectory(directory);
+            } else {
+                Files.createDirectories(directory);
+            }
             LocalFiles.syncParent(directory);
         }
         return new TemporaryFile(name);
