@@ -182,7 +182,7 @@ final class ShellCommand implements Callable<Integer> {
     /** To open a database takes longer than all else before the prompt, and would take its processors. So it happens while the user types. */
     private CompletableFuture<Connection> connectInBackground() {
         connections.omitWarnings();
-        ConnectionOptions.noteCreation(url, connections.login());
+        ConnectionOptions.creationNote(url, connections.login()).ifPresent(System.err::println);
         return promptIsReady.thenApplyAsync(
                 ready -> {
                     try {

@@ -90,7 +90,9 @@ class ClusterDatabasesTest {
     void newDatabaseWarnsAboutOlderDatabases() throws IOException {
         String file = "jdbc:flotilla:file:" + folder;
         String count = "SELECT COUNT(*) AS n FROM t";
-        run("shell", file + "/ahoy", "-c", "CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)");
+        CapturedMain first = CapturedMain.run(
+                "shell", file + "/ahoy", "-c", "CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)");
+        assertEquals("The database in " + folder.toRealPath().resolve("ahoy") + " is new.\n", first.err());
         Files.move(folder.resolve("ahoy"), folder.resolve("shop"));
         serve("shop");
         String url = "jdbc:flotilla://" + address;

@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.driver.DatabaseAccess;
@@ -236,12 +237,11 @@ public final class ConnectionOptions {
         properties.putAll(login());
         Driver chosen = driver();
         if (chosen == null) {
-            if (!warned.get()) {
-                noteCreation(url, properties);
-            }
+            Optional<String> note = creationNote(url, properties);
             Connection connection = DriverManager.getConnection(url, properties);
             if (!warned.getAndSet(true)) {
 
+                note.ifPresent(System.err::println);
                 printWarnings(connection);
             }
             return connection;
@@ -272,10 +272,10 @@ public final class ConnectionOptions {
         return login;
     }
 
-    /** Tells the user if a connection will create a database, because its name may be mistyped. */
-    public static void noteCreation(String url, Properties properties) {
-        DatabaseAccess.newDirectory(url, properties)
-                .ifPresent(directory -> System.err.println("Creating a new database in " + directory + "."));
+    /** Empty unless a connection will create a database, whose name may be mistyped. */
+    public static Optional<String> creationNote(String url, Properties properties) {
+        return DatabaseAccess.newDirectory(url, properties)
+                .map(directory -> "The database in " + directory + " is new.");
     }
 
     /** Leaves the warnings of new connections to the caller. */
