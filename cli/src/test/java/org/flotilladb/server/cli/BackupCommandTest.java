@@ -134,6 +134,12 @@ class BackupCommandTest {
                 assertEquals(6, sum(copy));
             }
             assertTrue(run("backup", url, backups).contains(": incremental backup"));
+            // The login of the command belongs to the database that it replaces.
+            String main = url.replace("/shop;", "/main;");
+            run("backup", main, backups + "-main");
+            CapturedMain replaced = CapturedMain.run("restore", backups + "-main", main, "--replace");
+            assertEquals(0, replaced.code(), replaced::err);
+            assertTrue(replaced.err().contains("The replaced database is in"), replaced::err);
         }
     }
 

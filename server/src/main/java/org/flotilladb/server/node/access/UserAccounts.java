@@ -30,10 +30,13 @@ final class UserAccounts {
             return user == null ? 0 : user.drops();
         }
 
-        /** Whether this is what an earlier account has become. */
+        /**
+         * Whether this is what an earlier account has become. Main cannot be dropped, so only the restore of an administrator gives it
+         * another number. That restore still needs its login afterwards.
+         */
         boolean continues(Account earlier) {
-            return drops() == earlier.drops()
-                    && (earlier.user == null ? grant.level() == Level.CLUSTER : home == earlier.home);
+            boolean staysAdministrator = earlier.grant.level() == Level.CLUSTER && grant.level() == Level.CLUSTER;
+            return drops() == earlier.drops() && (staysAdministrator || (earlier.user != null && home == earlier.home));
         }
     }
 
