@@ -113,7 +113,7 @@ public final class DatabaseRestores {
         JdbcUrl login = ConnectionSecurity.isEncrypted(url)
                 ? new JdbcUrl(url.kind(), JdbcUrl.DEFAULT_DATABASE, url.path(), url.hosts(), url.settings())
                 : url;
-        try (KeySpace keySpace = OpenDatabases.openKeySpace(login, 0)) {
+        try (KeySpace keySpace = OpenDatabases.openKeySpace(login, null, 0)) {
             String name = OpenDatabases.name(url, SqlDatabases.names(keySpace));
             // Nodes check the logins of remote clients only.
             boolean administersCluster = ConnectionSecurity.isEncrypted(url) && name.equals(JdbcUrl.DEFAULT_DATABASE);

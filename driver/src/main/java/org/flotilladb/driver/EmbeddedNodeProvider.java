@@ -34,6 +34,20 @@ public interface EmbeddedNodeProvider {
     KeySpace openFile(Path directory, int nodes, long regionSplitBytes, boolean mustExist) throws SQLException;
 
     /**
+     * Like {@link #openFile}, with AUTO_SERVER: the first process serves the directory, and the others connect to it.
+     *
+     * @param loginTimeoutSeconds the longest wait for another process that holds the directory; 0: the default
+     */
+    KeySpace openSharedFile(
+            Path directory,
+            int nodes,
+            long regionSplitBytes,
+            boolean mustExist,
+            DirectoryGuests guests,
+            int loginTimeoutSeconds)
+            throws SQLException;
+
+    /**
      * Starts a node of a cluster in this process, and locks its directory. Returns when the node listens. The cluster
      * may still wait for other nodes.
      *

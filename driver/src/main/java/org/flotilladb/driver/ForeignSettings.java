@@ -30,9 +30,6 @@ final class ForeignSettings {
             Map.entry("AUTHENTICATOR", USERS),
             Map.entry("AUTHREALM", USERS),
             Map.entry("AUTHZPWD", USERS),
-            Map.entry(
-                    "AUTO_SERVER",
-                    "to share a database between processes, start ./flotilla server and use jdbc:flotilla://host:port/NAME"),
             Map.entry("CIPHER", "keep the directory on an encrypted file system"),
             Map.entry("CLUSTER", "use a jdbc:flotilla:node: URL for replication"),
             Map.entry("DATABASE_EVENT_LISTENER", "Flotilla would not call the listener"),

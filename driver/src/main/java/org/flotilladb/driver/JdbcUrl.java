@@ -97,6 +97,8 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         if ("TRUE".equals(settings.get(UrlSetting.FORBID_CREATION))) {
             settings.put(UrlSetting.IFEXISTS, "TRUE");
         }
+        // URLs of H2 have this value in all forms.
+        settings.remove(UrlSetting.AUTO_SERVER, "FALSE");
         UrlSettings.checkForm(settings, kind.form);
         long places = Stream.of(UrlSetting.BACKUPS, UrlSetting.RESTORE_FROM)
                 .filter(each -> !settings.getOrDefault(each, "").isEmpty())

@@ -78,7 +78,7 @@ public final class NewDatabases {
         String mayFail;
         try {
             ClusterAdmin cluster = keySpace.clusterAdmin();
-            long voters = keySpace.isOfThisProcess()
+            long voters = !keySpace.isCluster()
                     ? 1
                     : Math.min(
                             cluster.stores().stream()

@@ -66,11 +66,11 @@ final class OpenDatabases {
      * An open database. Its lock is held while the database is opened or closed. A closed database is removed from the
      * map.
      */
-    private static final class Open {
+    private static final class Open implements DirectoryGuests {
         private final String key;
         /** The directory of the node that the database uses, or null. */
         private final Path node;
-        /** The number of connections and of threads that open one. Guarded by the lock of the map. */
+        /** The number of connections, also of guests, and of threads that open one. Guarded by the lock of the map. */
         private int users;
         /** Guarded by the lock of the map, so that counters can be read without the lock of the database. */
         private KeySpace keySpace;
@@ -98,6 +98,26 @@ final class OpenDatabases {
         Open(String key, Path node) {
             this.key = key;
             this.node = node;
+        }
+
+        @Override
+        public boolean areWelcome() {
+            synchronized (OPEN) {
+                return keySpace != null;
+            }
+        }
+
+        @Override
+        public Runnable enter() {
+            synchronized (OPEN) {
+                users++;
+            }
+            return () -> {
+                // The caller is a thread of the database, and cannot wait for its end.
+                Thread closer = new Thread(() -> released(this), "flotilla-guest-end");
+                closer.setDaemon(true);
+                closer.start();
+            };
         }
     }
 
@@ -290,12 +310,17 @@ final class OpenDatabases {
     private static SqlSession sessionUnlessReplaced(Open open, JdbcUrl url) throws SQLException {
         if (url.kind() == JdbcUrl.Kind.NODE) {
             OpenNodes.check(url);
+        } else if (url.flag(UrlSetting.AUTO_SERVER)
+                && keySpace(open.key) instanceof RegionKeySpace regions
+                && !regions.isSharedDirectory()) {
+            throw UrlSettings.error(
+                    "This process has opened " + url.path() + " without AUTO_SERVER: give all its URLs the setting.");
         }
         try {
             return sessionWithSettings(open, url);
         } catch (SQLException e) {
             if (!open.database.isReplaced()
-                    && (url.kind() != JdbcUrl.Kind.CLUSTER || keySpace(open.key).failure() == null)) {
+                    && (url.kind() == JdbcUrl.Kind.MEMORY || keySpace(open.key).failure() == null)) {
                 throw e;
             }
             close(open);
@@ -391,7 +416,7 @@ final class OpenDatabases {
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
             SqlDatabases.preload();
         }
-        KeySpace keySpace = openKeySpace(url, loginTimeoutSeconds);
+        KeySpace keySpace = openKeySpace(url, url.flag(UrlSetting.AUTO_SERVER) ? open : null, loginTimeoutSeconds);
         if (keySpace instanceof RegionKeySpace regions) {
             // The rest of the heap is for everything else in this process.
             long allTransactionsBytes =
@@ -446,7 +471,8 @@ final class OpenDatabases {
         return openingWarning;
     }
 
-    static KeySpace openKeySpace(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+    /** @param guests null if this process must be the only one in a directory */
+    static KeySpace openKeySpace(JdbcUrl url, DirectoryGuests guests, int loginTimeoutSeconds) throws SQLException {
         return switch (url.kind()) {
             case MEMORY -> {
                 ProvidedDatabase provided = ProvidedDatabase.of(key(url));
@@ -455,16 +481,13 @@ final class OpenDatabases {
                         : EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
             }
             case FILE -> {
-                KeySpace opened = EmbeddedNodeLoader.find()
-                        .openFile(
-                                url.path(),
-                                url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0,
-                                regionSplitBytes(url),
-                                url.flag(UrlSetting.IFEXISTS));
-                if (opened instanceof RegionKeySpace regions) {
-                    regions.setDirectory(url.path().toAbsolutePath().toString());
-                }
-                yield opened;
+                EmbeddedNodeProvider provider = EmbeddedNodeLoader.find();
+                int nodes = url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0;
+                boolean mustExist = url.flag(UrlSetting.IFEXISTS);
+                yield guests == null
+                        ? provider.openFile(url.path(), nodes, regionSplitBytes(url), mustExist)
+                        : provider.openSharedFile(
+                                url.path(), nodes, regionSplitBytes(url), mustExist, guests, loginTimeoutSeconds);
             }
             case CLUSTER ->
                 ClusterKeySpaces.connect(

@@ -42,6 +42,11 @@ public enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "Fail if BACKUPS or RESTORE_FROM has no backup, instead of beginning an empty database"),
+    AUTO_SERVER(
+            Scope.DIRECTORY,
+            Type.FLAG,
+            "FALSE",
+            "Other processes of the same user can [open the directory](embedding.md#a-second-process) with this URL while it is in use"),
     NODES(
             Scope.EMBEDDED,
             Type.NUMBER,
@@ -285,6 +290,7 @@ public enum UrlSetting {
         /** The time at which the database closes. */
         OPEN,
         EMBEDDED("mem:", "file:"),
+        DIRECTORY("file:"),
         /** The content of a new database. */
         RESTORE("file:", "node:"),
         /** The node itself. Connections to a running node must have the same values or omit them. */

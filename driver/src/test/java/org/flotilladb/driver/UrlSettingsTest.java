@@ -138,7 +138,7 @@ class UrlSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"AUTO_SERVER=TRUE", "auto_server=1", "CIPHER=AES", "ACCESS_MODE_DATA=r", "CLUSTER='a,b'"})
+    @ValueSource(strings = {"readonly=1", "CIPHER=AES", "ACCESS_MODE_DATA=r", "CLUSTER='a,b'"})
     void unsafeH2SettingReportsAlternative(String setting) {
         SQLException e = assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x;" + setting, null));
         String key = setting.substring(0, setting.indexOf('=')).toUpperCase(Locale.ROOT);

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
@@ -29,8 +30,10 @@ import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.login.LoginCredentials;
 import org.flotilladb.proto.netty.ClientHandshake;
 import org.flotilladb.proto.netty.ClientSecurity;
+import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -39,6 +42,7 @@ import org.flotilladb.region.client.routing.PlacementClient;
 import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
 
 /** Opens the key spaces of clusters over the network. Safe for use by many threads. */
 public final class ClusterKeySpaces {
@@ -103,6 +107,49 @@ public final class ClusterKeySpaces {
                     forListening.close();
                     network.close();
                 });
+    }
+
+    /**
+     * Connects to the process that has a directory open with AUTO_SERVER.
+     *
+     * @param refused receives the reason if the result is null
+     */
+    public static KeySpace connect(DirectoryHost host, Consumer<MessageTransport.Failure> refused) {
+        NettyThreads threads = NettyThreads.ofClient("flotilla-client");
+        ClientSecurity secret = new ClientSecurity(null, new LoginCredentials("", "guest", host.secret(), new byte[0]));
+        NettyTransport network = new NettyTransport(threads, GuestTransport.POLICY, secret, threads::close);
+        GuestTransport transport = new GuestTransport(network, host);
+        List<String> stores = List.copyOf(host.ports().keySet());
+        MessageTransport.Failure failure = transport
+                .ask(stores.get(0), MessageTransport.PRESENCE_REQUEST, CONNECT_TIMEOUT_MS)
+                .join()
+                .failure();
+        if (failure != null) {
+            transport.close();
+            refused.accept(failure);
+            return null;
+        }
+        ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
+        TransactionClient client = new TransactionClient(
+                ClientSettings.of(stores),
+                new ClientEnvironment(
+                        new SystemClock(), new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, null));
+        client.named(thisProcess());
+        GuestTransport forListening = new GuestTransport(network.sibling(GuestTransport.POLICY), host);
+        RegionKeySpace keySpace = new RegionKeySpace(
+                client,
+                RegionKeySpace.Location.CLUSTER,
+                () -> status(transport, stores, store -> true),
+                transport::failure,
+                () -> null,
+                new ClusterInstances(client, forListening),
+                () -> {
+                    forListening.close();
+                    transport.close();
+                    scheduler.close();
+                });
+        keySpace.setDirectory(host.directory());
+        return keySpace;
     }
 
     /**

@@ -42,6 +42,8 @@ public final class RegionKeySpace implements KeySpace {
         MEMORY,
         /** In directories that only this process can use. */
         DIRECTORY,
+        /** In directories of this process, which also serves other processes of its user. */
+        SHARED_DIRECTORY,
         /** In processes of this machine that serve several clients. */
         CLUSTER,
         /** In processes that other machines can reach, see {@link KeySpace#isProtected}. */
@@ -168,7 +170,16 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public boolean isOfThisProcess() {
+        return isOnlyClient() || location == Location.SHARED_DIRECTORY;
+    }
+
+    private boolean isOnlyClient() {
         return location == Location.MEMORY || location == Location.DIRECTORY;
+    }
+
+    /** Whether this is a {@code file:} database that several processes may use. */
+    public boolean isSharedDirectory() {
+        return !isOnlyClient() && !isCluster();
     }
 
     /** Lets this process take the values of sequences in blocks. Called before a database is opened. */
@@ -192,7 +203,7 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public SequenceAllocator sequenceAllocator() {
-        return takesBlocks || isOfThisProcess() ? null : new PlacementSequences(client.placement());
+        return takesBlocks || isOnlyClient() ? null : new PlacementSequences(client.placement());
     }
 
     @Override
@@ -243,7 +254,7 @@ public final class RegionKeySpace implements KeySpace {
     /** An embedded database has a local node only if it has a single Store. */
     @Override
     public boolean keepsEpochInMemory() {
-        return isOfThisProcess() && client.environment().local() != null;
+        return isOnlyClient() && client.environment().local() != null;
     }
 
     @Override

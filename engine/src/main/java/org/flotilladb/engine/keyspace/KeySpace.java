@@ -33,9 +33,14 @@ public interface KeySpace extends AutoCloseable {
     /** Counts a query that reads at a timestamp, in the {@link #status} of the node in this process, if there is one. */
     default void countRemoteQuery(RemoteReadReason reason) {}
 
-    /** Whether no other process can use the key space while it is open here. */
+    /** Whether all Stores run in this process, and end with the key space. No other process uses them before a database is open. */
     default boolean isOfThisProcess() {
         return false;
+    }
+
+    /** False for a {@code mem:} or {@code file:} database, in whichever process its Stores run. */
+    default boolean isCluster() {
+        return !isOfThisProcess() && directory().isEmpty();
     }
 
     /** Whether all nodes can read tables whose columns were changed without a copy. Their sessions and programs need this. */

@@ -31,7 +31,8 @@ public final class LoginCredentials {
      * @param database the database that the client wants to use; empty: the main one
      * @param user the user in upper case; may be empty with a certificate
      * @param password null or empty to log in with the certificate
-     * @param passwordHash H2's hash of the user name and the password, for users whose verifier is not stored yet
+     * @param passwordHash H2's hash of the user name and the password, for users whose verifier is not stored yet. Empty: the
+     *     other side must prove that it knows the password
      */
     public LoginCredentials(String database, String user, String password, byte[] passwordHash) {
         this(database, user, password, passwordHash, false);
@@ -88,7 +89,7 @@ public final class LoginCredentials {
 
         /** Returns the answer to a step of the node; null if the node has sent a step that is not valid. */
         public Login next(Login step) {
-            if (password == null) {
+            if (password == null || (step.getWantsPasswordHash() && passwordHash.length == 0)) {
                 return null;
             }
             needsNoSignature = step.getWantsPasswordHash();

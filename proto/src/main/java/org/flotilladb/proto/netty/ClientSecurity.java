@@ -7,8 +7,8 @@ import org.flotilladb.proto.tls.TlsCertificates;
 /**
  * Where a transport connects, and how it encrypts its connections and logs in.
  *
- * @param certificates null: connections are not encrypted, and need no login
- * @param credentials the user; null: the certificate alone identifies this side, for example as a node
+ * @param certificates null: connections are not encrypted
+ * @param credentials the user; null: the certificate alone identifies this side, for example as a node, or there is no login
  * @param addressMap for the address of a node, the address that leads to it from this process, such as a forwarded port. The
  *     certificate of the node must match the first one
  */
@@ -30,6 +30,6 @@ public record ClientSecurity(
 
     /** Starts the login of a connection; null if connections need none. */
     LoginCredentials.Dialog beginLogin() {
-        return certificates == null ? null : (credentials == null ? CERTIFICATE_ONLY : credentials).begin();
+        return credentials != null ? credentials.begin() : certificates == null ? null : CERTIFICATE_ONLY.begin();
     }
 }

@@ -82,7 +82,7 @@ public final class NettyServer implements AutoCloseable {
     }
 
     /**
-     * Binds the address and accepts connections, with encryption and a login if there are certificates.
+     * Binds the address and accepts connections, with the encryption and the login that {@code security} has.
      *
      * @throws BindException if the address is in use, or does not belong to this machine
      */

@@ -74,7 +74,8 @@ final class ServerLogin {
         if (remote == null) {
             remote = step;
             InetSocketAddress from = (InetSocketAddress) context.channel().remoteAddress();
-            dialog = authenticator.begin(step, certificateName(context), from.getAddress());
+            dialog = authenticator.begin(
+                    step, certificates == null ? null : certificateName(context), from.getAddress());
         }
         checking = true;
         dialog.next(

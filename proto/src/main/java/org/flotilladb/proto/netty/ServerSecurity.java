@@ -5,8 +5,8 @@ import org.flotilladb.proto.tls.TlsCertificates;
 /**
  * How a server encrypts its connections and checks logins.
  *
- * @param certificates null: connections are not encrypted, and the server requires no login
- * @param authenticator null without certificates
+ * @param certificates null: connections are not encrypted
+ * @param authenticator null: the server requires no login
  */
 public record ServerSecurity(TlsCertificates certificates, ConnectionAuthenticator authenticator) {
     /** For clusters on one machine, and closed test networks. */

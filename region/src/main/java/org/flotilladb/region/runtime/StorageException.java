@@ -4,7 +4,7 @@ package org.flotilladb.region.runtime;
  * A failure of the disk or of the stored data. Depending on the kind, the Store stops or rejects writes. The operation
  * is not retried.
  */
-public final class StorageException extends RuntimeException {
+public class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** The kind of failure. */
@@ -35,5 +35,14 @@ public final class StorageException extends RuntimeException {
 
     public Kind kind() {
         return kind;
+    }
+
+    /** Another process or class loader has the directory open. Unlike other refusals, this one may end by itself. */
+    public static final class InUse extends StorageException {
+        private static final long serialVersionUID = 1L;
+
+        public InUse(String message, Throwable cause) {
+            super(Kind.REFUSED, message, cause);
+        }
     }
 }

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.flotilladb.driver.DirectoryGuests;
 import org.flotilladb.driver.cluster.NodeStatusRows;
 import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
@@ -76,6 +77,9 @@ final class EmbeddedDatabase {
     /** Null before {@link #start}. */
     private volatile TransactionClient client;
 
+    /** Null without AUTO_SERVER. */
+    private GuestPorts ports;
+
     private record Lost(String what, RuntimeException cause) {}
 
     /**
@@ -95,6 +99,12 @@ final class EmbeddedDatabase {
     <T extends AutoCloseable> T keep(T part) {
         opened.add(part);
         return part;
+    }
+
+    /** Lets other processes use the Stores that are added from now on. The caller has locked the directory. */
+    void serve(DirectoryGuests guests) {
+        ports = keep(new GuestPorts(path, guests));
+        ports.open(addresses);
     }
 
     /**
@@ -149,7 +159,7 @@ final class EmbeddedDatabase {
                     }
                 },
                 cause -> lose(address, stopped(), cause));
-        transport.register(address, store);
+        transport.register(address, ports == null ? store : ports.serve(address, store));
         stores.put(address, store);
     }
 
@@ -217,16 +227,18 @@ final class EmbeddedDatabase {
                 new ClientEnvironment(
                         clock, scheduler, SeededRandom.fromSystem(), transport, local, FailPoints.OFF, syncs));
         client.named("this process");
-        RegionKeySpace.Location location =
-                path == null ? RegionKeySpace.Location.MEMORY : RegionKeySpace.Location.DIRECTORY;
-        KeySpace keySpace = new RegionKeySpace(
+        RegionKeySpace.Location location = path == null
+                ? RegionKeySpace.Location.MEMORY
+                : ports == null ? RegionKeySpace.Location.DIRECTORY : RegionKeySpace.Location.SHARED_DIRECTORY;
+        RegionKeySpace keySpace = new RegionKeySpace(
                 client,
                 location,
                 this::status,
                 this::failure,
                 this::warning,
-                new ClusterInstances(client, null),
+                new ClusterInstances(client, ports == null ? null : transport),
                 this::closeUnderUsers);
+        keySpace.setDirectory(path == null ? "" : path.toAbsolutePath().toString());
         stores.forEach((address, store) -> keep(MetricSources.add(new MetricSource(
                 // The Stores of all databases in memory have the same addresses.
                 path == null ? name + "/" + address : address,

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.flotilladb.driver.DirectoryGuests;
 import org.flotilladb.driver.EmbeddedNode;
 import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.driver.NodeConfig;
@@ -75,6 +76,26 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     @Override
     public KeySpace openFile(Path path, int nodes, long regionSplitBytes, boolean mustExist) throws SQLException {
+        return openFile(path, nodes, regionSplitBytes, mustExist, null);
+    }
+
+    @Override
+    public KeySpace openSharedFile(
+            Path path,
+            int nodes,
+            long regionSplitBytes,
+            boolean mustExist,
+            DirectoryGuests guests,
+            int loginTimeoutSeconds)
+            throws SQLException {
+        return SharedDirectory.open(
+                path, () -> openFile(path, nodes, regionSplitBytes, mustExist, guests), loginTimeoutSeconds);
+    }
+
+    /** @param guests null without AUTO_SERVER */
+    private static KeySpace openFile(
+            Path path, int nodes, long regionSplitBytes, boolean mustExist, DirectoryGuests guests)
+            throws SQLException {
         requireRocksDb();
         if (mustExist && !StoreDirectories.hold(path)) {
             throw new SQLException(
@@ -84,7 +105,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         }
         try {
             StoppedDirectories.check(path);
-            return openStores(path, StoreDirectories.of(path, nodes), regionSplitBytes);
+            return openStores(path, StoreDirectories.of(path, nodes), regionSplitBytes, guests);
         } catch (StorageException e) {
             throw new SQLException(
                     e.getMessage(), e.kind() == StorageException.Kind.FULL ? "53100" : "08001", 90020, e);
@@ -109,14 +130,20 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         }
     }
 
-    private static KeySpace openStores(Path path, List<Path> directories, long regionSplitBytes) {
+    private static KeySpace openStores(
+            Path path, List<Path> directories, long regionSplitBytes, DirectoryGuests guests) {
         List<String> addresses =
                 directories.stream().map(each -> FILE_ADDRESS + each).toList();
         EmbeddedDatabase database = new EmbeddedDatabase("flotilla-" + path.getFileName(), path, addresses);
         boolean started = false;
         try {
             for (int i = 1; i <= directories.size(); i++) {
-                open(database, directories.get(i - 1), embedded(settings(i, addresses), regionSplitBytes));
+                DataDirectory directory = database.keep(DataDirectory.open(directories.get(i - 1)));
+                if (i == 1 && guests != null) {
+                    // Before the slow steps, so that the other processes know that their wait is not in vain.
+                    database.serve(guests);
+                }
+                open(database, directory, embedded(settings(i, addresses), regionSplitBytes));
             }
             KeySpace keySpace = database.start();
             started = true;
@@ -129,8 +156,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
     }
 
     /** Opens one Store. If this fails, the other Stores may still be a majority. */
-    private static void open(EmbeddedDatabase database, Path path, StoreSettings settings) {
-        DataDirectory directory = database.keep(DataDirectory.open(path));
+    private static void open(EmbeddedDatabase database, DataDirectory directory, StoreSettings settings) {
         database.checkIdentity(directory);
         try {
             LogStore logs = database.keep(new RocksLogStore(directory.logPath()));

@@ -278,7 +278,7 @@ final class NodeServices {
         }
     }
 
-    private static boolean isLongRead(RegionRequest request) {
+    static boolean isLongRead(RegionRequest request) {
         // The limit is unsigned, and 0 means that there is none.
         int limit = request.getScan().getLimit();
         return (request.hasScan() && (limit <= 0 || limit > SHORT_READ_ROWS))

@@ -158,9 +158,7 @@ public final class CatalogTable extends KeySpaceTable {
         if (catalog.isLoading(id(row))) {
             return;
         }
-        if (type(row) == DbObject.USER
-                && mirror.complete()
-                && !mirror.keySpace().isOfThisProcess()) {
+        if (type(row) == DbObject.USER && mirror.complete() && mirror.keySpace().isCluster()) {
             AdminPasswords.check(sql(row));
         }
         change(session, row);

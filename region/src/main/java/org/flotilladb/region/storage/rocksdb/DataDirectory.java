@@ -33,6 +33,9 @@ public final class DataDirectory implements AutoCloseable {
      */
     private static final long RESERVE_BYTES = 512L << 20;
 
+    /** Tells other processes where they reach the one that has the directory open with AUTO_SERVER. */
+    public static final String HOST = "LOCK.server";
+
     private static final String IDENTITY = "FLOTILLA";
     private static final String LOG = "log";
     /** In a database with several Stores, each Store has a subdirectory, and this file has their number. */
@@ -41,6 +44,8 @@ public final class DataDirectory implements AutoCloseable {
     private static final Set<String> MAY_BE_THERE = Set.of(
             DirectoryLock.FILE,
             DirectoryLock.HOLDER,
+            HOST,
+            HOST + ".new",
             "JOIN",
             "JOIN.new",
             IDENTITY + ".new",
@@ -131,11 +136,7 @@ public final class DataDirectory implements AutoCloseable {
      * @throws StorageException with the names of some of the files
      */
     public static void checkNoOtherFiles(Path directory) {
-        boolean hasDatabase = Files.exists(directory.resolve(IDENTITY))
-                || Files.exists(directory.resolve(NODES))
-                // The first start was interrupted before it wrote an identity.
-                || (Files.exists(directory.resolve(DirectoryLock.FILE)) && Files.isDirectory(directory.resolve(LOG)));
-        if (hasDatabase || !Files.isDirectory(directory)) {
+        if (hasDatabase(directory) || !Files.isDirectory(directory)) {
             return;
         }
         List<String> others;
@@ -148,7 +149,8 @@ public final class DataDirectory implements AutoCloseable {
             // Locking an unreadable directory fails, too, with a message that gives the reason.
             return;
         }
-        if (!others.isEmpty()) {
+        // Another process may have begun to create the database since the first look.
+        if (!others.isEmpty() && !hasDatabase(directory)) {
             int more = others.size() - MAX_FILES_NAMED;
             throw refused(
                     "The directory " + directory + " holds other files and no database ("
@@ -157,6 +159,13 @@ public final class DataDirectory implements AutoCloseable {
                             + "): name an empty directory for the data, or one that does not exist yet.",
                     null);
         }
+    }
+
+    private static boolean hasDatabase(Path directory) {
+        return Files.exists(directory.resolve(IDENTITY))
+                || Files.exists(directory.resolve(NODES))
+                // The first start was interrupted before it wrote an identity.
+                || (Files.exists(directory.resolve(DirectoryLock.FILE)) && Files.isDirectory(directory.resolve(LOG)));
     }
 
     /**

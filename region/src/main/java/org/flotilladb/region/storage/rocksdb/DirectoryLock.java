@@ -59,24 +59,22 @@ final class DirectoryLock implements AutoCloseable {
                 return lock;
             }
         } catch (OverlappingFileLockException e) {
-            throw refused(
+            throw new StorageException.InUse(
                     "The data directory " + directory + " is in use in this process, by a server or by another class"
                             + " loader, such as an application's that was redeployed: close it there.",
                     e);
         } catch (IOException e) {
-            throw refused(
+            throw new StorageException(
+                    StorageException.Kind.REFUSED,
                     "Cannot lock the data directory " + directory + " (" + e.getMessage()
                             + "): check that this user may write to it.",
                     e);
         }
-        throw refused(
+        throw new StorageException.InUse(
                 "The data directory " + directory + " is in use by another process: stop that one. If it is a node, you"
-                        + " can instead connect to it (jdbc:flotilla://host:port/NAME). An application takes backups with BACKUP TO.",
+                        + " can instead connect to it (jdbc:flotilla://host:port/NAME). With ;AUTO_SERVER=TRUE in both URLs, processes"
+                        + " share a file: database for everything but a restore.",
                 null);
-    }
-
-    private static StorageException refused(String message, Throwable cause) {
-        return new StorageException(StorageException.Kind.REFUSED, message, cause);
     }
 
     private synchronized boolean lockBytes() throws IOException {

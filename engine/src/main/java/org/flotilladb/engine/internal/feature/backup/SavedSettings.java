@@ -24,7 +24,7 @@ final class SavedSettings {
             return;
         }
         RowWriter out = new RowWriter();
-        out.number(keySpace.isOfThisProcess() ? 1 : 0);
+        out.number(keySpace.isCluster() ? 0 : 1);
         keySpace.clusterAdmin()
                 .chosenPlacement()
                 .forEach((name, value) -> List.of(name, value).forEach(out::text));
@@ -45,7 +45,7 @@ final class SavedSettings {
         byte[] stored = restored.transactions().read(reader -> reader.get(CatalogKeys.savedSettings(restored.id())));
         RowReader in = stored == null ? null : new RowReader(stored);
         if (in == null
-                || (in.number() != 0) != keySpace.isOfThisProcess()
+                || (in.number() == 0) != keySpace.isCluster()
                 || !new DatabaseDirectory(keySpace).names().isEmpty()) {
             return;
         }
