@@ -1,7 +1,7 @@
 package org.flotilladb.driver;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
@@ -11,13 +11,22 @@ import java.util.ServiceLoader;
  * with that of the thread.
  */
 final class EmbeddedNodeLoader {
+    /** The search reads all jars. A provider of another class loader is not kept, because its application may be undeployed. */
+    private static volatile EmbeddedNodeProvider own;
+
     private EmbeddedNodeLoader() {}
 
     static EmbeddedNodeProvider find() throws SQLException {
-        List<ClassLoader> loaders = new ArrayList<>();
-        loaders.add(EmbeddedNodeLoader.class.getClassLoader());
-        loaders.add(Thread.currentThread().getContextClassLoader());
-        return find(loaders);
+        if (own != null) {
+            return own;
+        }
+        ClassLoader driver = EmbeddedNodeLoader.class.getClassLoader();
+        EmbeddedNodeProvider found =
+                find(Arrays.asList(driver, Thread.currentThread().getContextClassLoader()));
+        if (found.getClass().getClassLoader() == driver) {
+            own = found;
+        }
+        return found;
     }
 
     static EmbeddedNodeProvider find(List<ClassLoader> loaders) throws SQLException {

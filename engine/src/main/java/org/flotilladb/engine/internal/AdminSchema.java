@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.feature.admin.AdminFunctions;
 import org.flotilladb.engine.internal.feature.admin.ClusterTables;
@@ -94,8 +95,12 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_STORE_GONE", AdminFunctions.class, "storeGone"),
             new Function("FLOTILLA_SET_PLACEMENT", AdminFunctions.class, "setPlacement"));
 
+    private static final Map<String, Function> BY_NAME =
+            FUNCTIONS.stream().collect(Collectors.toUnmodifiableMap(Function::name, each -> each));
+
     private final Map<String, Table> tables;
-    private boolean complete;
+    /** Each function is created at its first use: all of them would take longer than the rest of a new mirror. */
+    private final Map<String, FunctionAlias> functions = new ConcurrentHashMap<>();
 
     private AdminSchema(Database database) {
         super(
@@ -106,8 +111,6 @@ final class AdminSchema extends Schema {
                 true);
         setTemporary(true);
         tables = new ClusterTables(this, OBJECT_ID, BatchCheckpoint::nameOf).tables();
-        FUNCTIONS.forEach(this::add);
-        complete = true;
     }
 
     /** Adds the schema before H2 loads the catalog, whose objects may refer to it. */
@@ -115,7 +118,7 @@ final class AdminSchema extends Schema {
         database.addDatabaseObject(database.getSystemSession(), new AdminSchema(database));
     }
 
-    private void add(Function function) {
+    private FunctionAlias create(Function function) {
         FunctionAlias alias = FunctionAlias.newInstance(
                 this,
                 OBJECT_ID,
@@ -124,15 +127,12 @@ final class AdminSchema extends Schema {
                 true);
         alias.setTemporary(true);
         H2Expressions.acceptResults(alias);
-        add(alias);
+        return alias;
     }
 
     @Override
     public void add(SchemaObject object) {
-        if (complete) {
-            throw notForUsers();
-        }
-        super.add(object);
+        throw notForUsers();
     }
 
     @Override
@@ -166,14 +166,9 @@ final class AdminSchema extends Schema {
 
     @Override
     public UserDefinedFunction findFunctionOrAggregate(String name) {
-        return super.findFunctionOrAggregate(ownCase(name));
-    }
-
-    /** The functions of H2 ignore the case too, also with DATABASE_TO_UPPER=FALSE. */
-    private String ownCase(String name) {
-        return database.getSettings().databaseToLower
-                ? StringUtils.toLowerEnglish(name)
-                : StringUtils.toUpperEnglish(name);
+        // The functions of H2 ignore the case too, also with DATABASE_TO_UPPER=FALSE.
+        Function function = BY_NAME.get(StringUtils.toUpperEnglish(name));
+        return function == null ? null : functions.computeIfAbsent(function.name, absent -> create(function));
     }
 
     @Override

@@ -129,12 +129,15 @@ public final class CatalogChange {
         }
         SessionLocal parser = live.getSystemSession();
         parser.lock();
+        // The text of a primary key's index needs this mode, which H2 has while it loads a catalog.
+        parser.setQuirksMode(true);
         try {
             parser.prepare(added.sql());
             return true;
         } catch (DbException e) {
             return false;
         } finally {
+            parser.setQuirksMode(false);
             parser.unlock();
         }
     }

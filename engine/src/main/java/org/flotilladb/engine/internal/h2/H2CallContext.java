@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.Set;
+import java.util.function.Predicate;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterDomain;
 import org.h2.command.ddl.AlterSequence;
@@ -15,6 +16,7 @@ import org.h2.command.ddl.DropSchema;
 import org.h2.command.ddl.DropTable;
 import org.h2.command.ddl.DropTrigger;
 import org.h2.command.ddl.TruncateTable;
+import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 
 /**
@@ -31,15 +33,14 @@ public final class H2CallContext {
             DropDomain.class,
             TruncateTable.class);
     private static final Set<String> LOCAL_TABLES = Set.of("removeLocalTempTable", "cleanTempTables");
-    private static final StackWalker STACK = StackWalker.getInstance();
+    private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private H2CallContext() {}
 
     /** A sequence returns its next value. H2 then writes the catalog in the same way as for ALTER SEQUENCE, also within DDL statements. */
     public static boolean givesValue() {
-        return STACK.walk(frames ->
-                frames.anyMatch(frame -> frame.getClassName().equals(Sequence.class.getName())
-                        && frame.getMethodName().equals("getNext")));
+        return isCalledBy(frame -> frame.getDeclaringClass() == Sequence.class
+                && frame.getMethodName().equals("getNext"));
     }
 
     /**
@@ -47,8 +48,15 @@ public final class H2CallContext {
      * contain them, also in a commit and when the session closes.
      */
     public static boolean concernsLocalTable() {
-        return STACK.walk(frames -> frames.anyMatch(frame -> LOCAL_TABLES.contains(frame.getMethodName())
-                || frame.getClassName().equals(TemporaryTableCopier.class.getName())));
+        return isCalledBy(frame -> frame.getDeclaringClass() == TemporaryTableCopier.class
+                || (frame.getDeclaringClass() == SessionLocal.class && LOCAL_TABLES.contains(frame.getMethodName())));
+    }
+
+    /** The search ends at the driver, because the stack of an application is deep. The name of a method costs more than its class. */
+    private static boolean isCalledBy(Predicate<StackWalker.StackFrame> caller) {
+        return STACK.walk(
+                frames -> frames.takeWhile(frame -> !frame.getClassName().startsWith("org.flotilladb.driver."))
+                        .anyMatch(caller));
     }
 
     /** ALTER SEQUENCE, also of an identity column. */
