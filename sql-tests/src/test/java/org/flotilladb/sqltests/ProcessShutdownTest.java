@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
+import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Field;
 import java.net.URL;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,12 +85,12 @@ class ProcessShutdownTest {
     }
 
     @Test
-    void closedDatabasesLeaveNoShutdownHook(@TempDir Path folder) throws Exception {
+    void closedDatabasesLeaveNoShutdownHookThreadOrRows(@TempDir Path folder) throws Exception {
         List<String> options = List.of("-Xmx512m", "--add-opens=java.base/java.lang=ALL-UNNAMED");
         String main = ClosesItsDatabase.class.getName();
         try (JavaProcess process = JavaProcess.start(folder, options, main, List.of(), line -> {})) {
             assertEquals(0, process.waitFor(TIMEOUT_MS), process.toString());
-            assertEquals(List.of("true 1", "closed 0"), process.output(), process.toString());
+            assertEquals(List.of("true 1", "closed 0", "rows kept: false"), process.output(), process.toString());
         }
     }
 
@@ -195,10 +197,25 @@ class ProcessShutdownTest {
             Field field = Class.forName("java.lang.ApplicationShutdownHooks").getDeclaredField("hooks");
             field.setAccessible(true);
             Map<?, ?> hooks = (Map<?, ?>) field.get(null);
-            try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:x")) {
+            Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:x");
+            try (connection) {
                 System.out.println(connection.isValid(60) + " " + ofDatabases(hooks));
+                connection
+                        .createStatement()
+                        .execute("CREATE TABLE t AS SELECT REPEAT('x', 100000) v FROM SYSTEM_RANGE(1, 400)");
             }
             System.out.println("closed " + ofDatabases(hooks));
+            TimerThread.endWhenIdle();
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().startsWith("flotilla")) {
+                    thread.join();
+                }
+            }
+            System.gc();
+            long usedBytes =
+                    Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+            System.out.println("rows kept: " + (usedBytes > 40_000_000));
+            Reference.reachabilityFence(connection);
         }
 
         private static long ofDatabases(Map<?, ?> hooks) {
