@@ -19,7 +19,7 @@ import org.flotilladb.driver.NodeStarter;
 import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
 
 /**
- * A DataSource with the properties url, user and password, and the settings of a node in this process. It opens a new
+ * A DataSource with the properties url, user and password, and all {@linkplain #setSetting settings} of a URL. It opens a new
  * connection for each call; use it with a connection pool. Safe for use by many threads after its properties are set.
  *
  * <p>With a {@code jdbc:flotilla:node:} URL this process is a node of a cluster. The node runs until all DataSources
@@ -124,14 +124,49 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         }
     }
 
+    /** Sets the directory or {@code s3://} location, or the file, that restores a database that does not exist. */
+    public void setRestoreFrom(String place) {
+        setSetting("RESTORE_FROM", place);
+    }
+
+    public String getRestoreFrom() {
+        return getSetting("RESTORE_FROM");
+    }
+
+    /** Sets whether a start fails if there is no backup, instead of beginning an empty database. */
+    public void setRestoreRequired(boolean isRequired) {
+        setSetting("RESTORE_REQUIRED", Boolean.toString(isRequired));
+    }
+
+    public boolean isRestoreRequired() {
+        return Boolean.parseBoolean(getSetting("RESTORE_REQUIRED"));
+    }
+
+    /** Sets the file {@code ca.crt} of a cluster, for a login with a user and a password. */
+    public void setCa(String file) {
+        setSetting("CA", file);
+    }
+
+    public String getCa() {
+        return getSetting("CA");
+    }
+
     /** Sets the name of the database for a {@code node:} URL. The default is {@code main}. */
     public void setDatabase(String name) {
-        set("DATABASE", name);
+        setSetting("DATABASE", name);
+    }
+
+    public String getDatabase() {
+        return getSetting("DATABASE");
     }
 
     /** Sets the address at which the node of a {@code node:} URL listens, {@code host:port}. */
     public void setListen(String address) {
-        set("LISTEN", address);
+        setSetting("LISTEN", address);
+    }
+
+    public String getListen() {
+        return getSetting("LISTEN");
     }
 
     /**
@@ -139,107 +174,191 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
      * which the node listens.
      */
     public void setAdvertise(String address) {
-        set("ADVERTISE", address);
+        setSetting("ADVERTISE", address);
+    }
+
+    public String getAdvertise() {
+        return getSetting("ADVERTISE");
     }
 
     /** Sets all nodes of a new cluster for a {@code node:} URL, separated by commas. */
     public void setPeers(String addresses) {
-        set("PEERS", addresses);
+        setSetting("PEERS", addresses);
+    }
+
+    public String getPeers() {
+        return getSetting("PEERS");
     }
 
     /** Sets some nodes of the cluster that a {@code node:} URL joins, separated by commas. */
     public void setJoin(String addresses) {
-        set("JOIN", addresses);
+        setSetting("JOIN", addresses);
+    }
+
+    public String getJoin() {
+        return getSetting("JOIN");
     }
 
     /** Sets the names or addresses of all instances for a {@code node:} URL, separated by commas. */
     public void setDiscover(String names) {
-        set("DISCOVER", names);
+        setSetting("DISCOVER", names);
+    }
+
+    public String getDiscover() {
+        return getSetting("DISCOVER");
     }
 
     /** Sets the least number of empty instances that found a new cluster by discovery. */
     public void setExpect(int instances) {
-        set("EXPECT", Integer.toString(instances));
+        setSetting("EXPECT", Integer.toString(instances));
+    }
+
+    public int getExpect() {
+        return Integer.parseInt(getSetting("EXPECT"));
     }
 
     /** Sets whether the directory of a {@code node:} URL does not outlive the process. */
     public void setEphemeral(boolean ephemeral) {
-        set("EPHEMERAL", Boolean.toString(ephemeral));
+        setSetting("EPHEMERAL", Boolean.toString(ephemeral));
+    }
+
+    public boolean isEphemeral() {
+        return Boolean.parseBoolean(getSetting("EPHEMERAL"));
     }
 
     /** The directory or {@code s3://} location that keeps the backups, and restores a database that does not exist. */
     public void setBackups(String place) {
-        set("BACKUPS", place);
+        setSetting("BACKUPS", place);
+    }
+
+    public String getBackups() {
+        return getSetting("BACKUPS");
     }
 
     /** Whether the database only restores from its backups, and writes nothing there. */
     public void setCopy(boolean isCopy) {
-        set("COPY", Boolean.toString(isCopy));
+        setSetting("COPY", Boolean.toString(isCopy));
+    }
+
+    public boolean isCopy() {
+        return Boolean.parseBoolean(getSetting("COPY"));
     }
 
     /** Whether the start of the node switches on the setting {@code allow_java} of the cluster. */
     public void setAllowJava(boolean allows) {
-        set("ALLOW_JAVA", Boolean.toString(allows));
+        setSetting("ALLOW_JAVA", Boolean.toString(allows));
+    }
+
+    public boolean isAllowJava() {
+        return Boolean.parseBoolean(getSetting("ALLOW_JAVA"));
     }
 
     /** Sets whether the node of a {@code node:} URL runs sessions for clients in other processes. */
     public void setServeSessions(boolean serves) {
-        set("SERVE_SESSIONS", Boolean.toString(serves));
+        setSetting("SERVE_SESSIONS", Boolean.toString(serves));
+    }
+
+    public boolean isServeSessions() {
+        return Boolean.parseBoolean(getSetting("SERVE_SESSIONS"));
     }
 
     /** Sets the address at which the node of a {@code node:} URL answers HTTP probes, {@code host:port}. */
     public void setHttp(String address) {
-        set("HTTP", address);
+        setSetting("HTTP", address);
+    }
+
+    public String getHttp() {
+        return getSetting("HTTP");
     }
 
     /** Sets whether the node of a {@code node:} URL serves the console at its HTTP address. It needs {@code flotilla-console}. */
     public void setConsole(boolean serves) {
-        set("CONSOLE", Boolean.toString(serves));
+        setSetting("CONSOLE", Boolean.toString(serves));
+    }
+
+    public boolean isConsole() {
+        return Boolean.parseBoolean(getSetting("CONSOLE"));
     }
 
     /** Sets the location of the node of a {@code node:} URL, {@code zone=NAME,host=NAME}. */
     public void setLabel(String labels) {
-        set("LABEL", labels);
+        setSetting("LABEL", labels);
+    }
+
+    public String getLabel() {
+        return getSetting("LABEL");
     }
 
     /** Sets where the node of a {@code node:} URL lets schedules write backups: directories or buckets, separated by commas. */
     public void setBackupPlaces(String places) {
-        set("BACKUP_PLACES", places);
+        setSetting("BACKUP_PLACES", places);
+    }
+
+    public String getBackupPlaces() {
+        return getSetting("BACKUP_PLACES");
     }
 
     /** Sets the time that a connection with a {@code node:} URL waits for the cluster. */
     public void setStartTimeoutMs(long timeoutMs) {
-        set("START_TIMEOUT_MS", Long.toString(timeoutMs));
+        setSetting("START_TIMEOUT_MS", Long.toString(timeoutMs));
+    }
+
+    public long getStartTimeoutMs() {
+        return Long.parseLong(getSetting("START_TIMEOUT_MS"));
     }
 
     /** Sets the memory outside the heap that the node of a {@code node:} URL may use. */
     public void setMaxMemoryBytes(long bytes) {
-        set("MAX_MEMORY_BYTES", Long.toString(bytes));
+        setSetting("MAX_MEMORY_BYTES", Long.toString(bytes));
+    }
+
+    public long getMaxMemoryBytes() {
+        return Long.parseLong(getSetting("MAX_MEMORY_BYTES"));
     }
 
     /** Sets the heap for the row cache of the node of a {@code node:} URL; 0: a size that suits the heap. */
     public void setRowCacheBytes(long bytes) {
-        set("ROW_CACHE_BYTES", Long.toString(bytes));
+        setSetting("ROW_CACHE_BYTES", Long.toString(bytes));
+    }
+
+    public long getRowCacheBytes() {
+        return Long.parseLong(getSetting("ROW_CACHE_BYTES"));
     }
 
     /** Sets the largest size of the data directory of a {@code node:} URL; 0: the size of the file system. */
     public void setMaxDiskBytes(long bytes) {
-        set("MAX_DISK_BYTES", Long.toString(bytes));
+        setSetting("MAX_DISK_BYTES", Long.toString(bytes));
+    }
+
+    public long getMaxDiskBytes() {
+        return Long.parseLong(getSetting("MAX_DISK_BYTES"));
     }
 
     /** Sets the number of threads for the connections of the node of a {@code node:} URL. */
     public void setNetworkThreads(int threads) {
-        set("NETWORK_THREADS", Integer.toString(threads));
+        setSetting("NETWORK_THREADS", Integer.toString(threads));
+    }
+
+    public int getNetworkThreads() {
+        return Integer.parseInt(getSetting("NETWORK_THREADS"));
     }
 
     /** Sets the directory with the certificates of the client, or of the node of a {@code node:} URL. */
     public void setCerts(String directory) {
-        set("CERTS", directory);
+        setSetting("CERTS", directory);
+    }
+
+    public String getCerts() {
+        return getSetting("CERTS");
     }
 
     /** Sets whether the node of a {@code node:} URL may listen on any address without encryption and login. */
     public void setInsecure(boolean insecure) {
-        set("INSECURE", Boolean.toString(insecure));
+        setSetting("INSECURE", Boolean.toString(insecure));
+    }
+
+    public boolean isInsecure() {
+        return Boolean.parseBoolean(getSetting("INSECURE"));
     }
 
     /**
@@ -247,20 +366,45 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
      * the Store of the node.
      */
     public void setReplaceLost(boolean replaced) {
-        set("REPLACE_LOST", Boolean.toString(replaced));
+        setSetting("REPLACE_LOST", Boolean.toString(replaced));
+    }
+
+    public boolean isReplaceLost() {
+        return Boolean.parseBoolean(getSetting("REPLACE_LOST"));
     }
 
     /** Sets whether the node of a {@code node:} URL only votes and stores no rows. */
     public void setWitness(boolean witness) {
-        set("WITNESS", Boolean.toString(witness));
+        setSetting("WITNESS", Boolean.toString(witness));
     }
 
-    private void set(String key, String value) {
+    public boolean isWitness() {
+        return Boolean.parseBoolean(getSetting("WITNESS"));
+    }
+
+    /**
+     * Sets any setting of a URL, for example {@code setSetting("MODE", "PostgreSQL")}. A connection fails if the URL has another value.
+     *
+     * @param value null to remove it
+     * @throws IllegalArgumentException if there is no such setting
+     */
+    public void setSetting(String key, String value) {
+        String known = DatabaseAccess.settingKey(key);
         if (value == null) {
-            settings.remove(key);
+            settings.remove(known);
         } else {
-            settings.setProperty(key, value);
+            settings.setProperty(known, value);
         }
+    }
+
+    /**
+     * Returns the value that was set here, otherwise that of the URL, otherwise the default. It does not read the environment.
+     *
+     * @throws IllegalArgumentException if there is no such setting
+     */
+    public String getSetting(String key) {
+        String own = settings.getProperty(DatabaseAccess.settingKey(key));
+        return own != null ? own : DatabaseAccess.setting(url, key);
     }
 
     /**

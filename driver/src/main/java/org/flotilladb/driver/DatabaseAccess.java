@@ -154,6 +154,30 @@ public final class DatabaseAccess {
         return result.toString();
     }
 
+    /** Returns the key of a setting in its normal form. */
+    public static String settingKey(String key) {
+        return setting(key).key();
+    }
+
+    /** Returns the value of a setting in a URL. It is the default if the URL lacks the setting, is null or is invalid. */
+    public static String setting(String url, String key) {
+        UrlSetting setting = setting(key);
+        try {
+            return JdbcUrl.settings(url == null ? "" : url).getOrDefault(setting, setting.defaultValue());
+        } catch (SQLException e) {
+            // Frameworks read properties to show them. A connection reports the error.
+            return setting.defaultValue();
+        }
+    }
+
+    private static UrlSetting setting(String key) {
+        try {
+            return UrlSettings.find(key);
+        } catch (SQLException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
     /** Returns the settings for this form of URL, or all settings if the URL is null or incomplete. */
     public static DriverPropertyInfo[] propertyInfo(String url, Properties properties) {
         try {

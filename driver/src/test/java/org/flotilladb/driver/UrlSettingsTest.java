@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.beans.Introspector;
+import java.beans.PropertyDescriptor;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -225,5 +227,28 @@ class UrlSettingsTest {
                     + (only.isEmpty() ? "" : " (" + only + " only)") + " |");
         }
         return lines;
+    }
+
+    @Test
+    void dataSourceSetsAndReturnsEachSetting() throws Exception {
+        FlotillaDataSource source = new FlotillaDataSource("jdbc:flotilla:node:x;expect=5", "", "");
+        assertEquals(5, source.getExpect());
+        assertEquals("main", source.getDatabase());
+        for (PropertyDescriptor property :
+                Introspector.getBeanInfo(FlotillaDataSource.class).getPropertyDescriptors()) {
+            Object value = Map.of(String.class, "x", int.class, 7, long.class, 8L, boolean.class, true)
+                    .get(property.getPropertyType());
+            if (property.getWriteMethod() != null
+                    && value != null
+                    && !property.getName().equals("password")) {
+                property.getWriteMethod().invoke(source, value);
+                assertEquals(value, property.getReadMethod().invoke(source), property.getName());
+            }
+        }
+        for (UrlSetting setting : UrlSetting.values()) {
+            source.setSetting(setting.key().toLowerCase(Locale.ROOT), "1");
+            assertEquals("1", source.getSetting(setting.key()));
+        }
+        assertThrows(IllegalArgumentException.class, () -> source.setSetting("MODUS", "MySQL"));
     }
 }
