@@ -33,7 +33,7 @@ class FlotillaScriptTest {
 
     @Test
     void oldJavaReportsRequiredVersion() throws Exception {
-        fake("java", "echo 'openjdk version \"11.0.2\" 2019-01-15' >&2");
+        fake("java", "echo Picked up JAVA_TOOL_OPTIONS >&2; echo 'openjdk version \"11.0.2\" 2019-01-15' >&2");
         tools();
         assertFails("Java 11.0.2 is too old", "JDK 17 or newer");
     }
