@@ -3,6 +3,7 @@ package org.flotilladb.sqltests.commandline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.File;
 import java.io.IOException;
@@ -22,6 +23,8 @@ import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.util.Environment;
 
@@ -144,5 +147,15 @@ class NativeLibraryTest {
         command.add(1, "-Dos.arch=ppc");
         String message = run(1, command);
         assertTrue(message.contains("no native library for this platform (librocksdbjni-linux-ppc"), message);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void missingLibraryOfTheSystemIsReported() throws IOException {
+        assumeFalse(Environment.isMuslLibc());
+        List<String> command = command("db");
+        command.addAll(0, List.of("env", "ROCKSDB_MUSL_LIBC=true"));
+        String message = run(1, command);
+        assertTrue(message.contains("If it lacks another library, install that one"), message);
     }
 }

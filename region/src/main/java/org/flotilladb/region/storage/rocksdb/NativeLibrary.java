@@ -99,7 +99,11 @@ final class NativeLibrary {
             throw refused(
                     "Cannot load RocksDB's native library (" + e.getMessage() + "): it is extracted into " + parent
                             + ", where this process must be able to write files and to run them; start it with another"
-                            + " directory in -Djava.io.tmpdir, or in the environment variable " + VARIABLE + ".",
+                            + " directory in -Djava.io.tmpdir, or in the environment variable " + VARIABLE
+                            + ". If it lacks another library, install"
+                            + (Environment.isWindows()
+                                    ? " the Visual C++ Redistributable."
+                                    : " that one, such as libstdc++."),
                     e);
         }
     }
