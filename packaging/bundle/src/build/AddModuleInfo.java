@@ -25,6 +25,8 @@ final class AddModuleInfo {
     private static final List<String> OPTIONAL = List.of(
             "com.h2database", "java.desktop", "java.instrument", "jdk.jfr", "io.smallrye.config");
 
+    private static final List<String> EXPORTED = List.of("org/flotilladb", "org/flotilladb/micrometer", "org/flotilladb/spring");
+
     private static final List<String> FOR_CONSOLE =
             List.of("org/flotilladb/driver/health", "org/flotilladb/engine", "org/flotilladb/server/node/http");
 
@@ -48,7 +50,7 @@ final class AddModuleInfo {
         OPTIONAL.forEach(name -> module.visitRequire(name, Opcodes.ACC_STATIC_PHASE, null));
         for (String name : packages(jar)) {
             module.visitPackage(name);
-            if (name.equals("org/flotilladb") || name.startsWith("org/flotilladb/raft")) {
+            if (EXPORTED.contains(name) || name.startsWith("org/flotilladb/raft")) {
                 module.visitExport(name, 0);
             } else if (FOR_CONSOLE.contains(name)) {
                 module.visitExport(name, 0, "org.flotilladb.console");

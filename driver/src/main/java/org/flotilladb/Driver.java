@@ -23,7 +23,17 @@ public final class Driver implements java.sql.Driver {
 
     @Override
     public Connection connect(String url, Properties info) throws SQLException {
-        return acceptsURL(url) ? DatabaseAccess.connect(url, info) : null;
+        if (!acceptsURL(url)) {
+            return null;
+        }
+        try {
+            // A SQL tool loads only the jars that its user names.
+            Class.forName("org.slf4j.LoggerFactory", false, Driver.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw new SQLException(
+                    "The driver needs the jar of org.slf4j:slf4j-api: add it beside that of Flotilla.", "08001", e);
+        }
+        return DatabaseAccess.connect(url, info);
     }
 
     @Override
