@@ -61,14 +61,19 @@ final class GuestTransport implements MessageTransport {
                         "The process that served " + host.directory() + " has ended or closed it. This connection is"
                                 + " closed; a new one opens the directory.");
             }
-            handler.onFailure(failure);
+            handler.onFailure(failure.kind() == Failure.Kind.CLOSED ? end : failure);
         });
     }
 
     private static boolean hasEnded(Failure failure, int port) {
-        if (failure.kind() != Failure.Kind.NOT_SENT && failure.kind() != Failure.Kind.LOST) {
-            return failure.kind() == Failure.Kind.NOT_AUTHENTICATED || failure.kind() == Failure.Kind.REFUSED;
-        }
+        return switch (failure.kind()) {
+            case NOT_SENT, LOST -> isClosed(port);
+            case TIMED_OUT -> false;
+            case CLOSED, LOGIN_UNAVAILABLE, REFUSED, NOT_AUTHENTICATED, OTHER_CLUSTER -> true;
+        };
+    }
+
+    private static boolean isClosed(int port) {
         try (Socket probe = new Socket(Proxy.NO_PROXY)) {
             probe.connect(new InetSocketAddress(DirectoryHost.LOOPBACK, port), PROBE_TIMEOUT_MS);
             return false;

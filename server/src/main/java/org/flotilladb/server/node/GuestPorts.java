@@ -164,7 +164,12 @@ final class GuestPorts implements ConnectionAuthenticator, AutoCloseable {
         @Override
         public void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
             Store store = stores.get(address);
-            if (request.getStatusRequest().getOnlyPresence()) {
+            if (leave != null && !guests.areWelcome()) {
+                // The log of the backups is about to get its last file, which would lack a later commit.
+                responder.respond(Envelope.newBuilder()
+                        .setLoginEnded("the database closes")
+                        .build());
+            } else if (request.getStatusRequest().getOnlyPresence()) {
                 responder.respond(request);
             } else if (store == null) {
                 // The connection closes, and the guest tries the other Stores.

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.LocalFiles;
 import org.flotilladb.driver.DirectoryGuests;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.DirectoryHost;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Login;
@@ -155,6 +157,12 @@ class SharedDirectoryTest {
                         second.status().stream()
                                 .filter(line -> line.name().equals("pid"))
                                 .count());
+                guests.areWelcome = false;
+                assertEquals(
+                        FailureKind.CLOSED,
+                        assertThrows(KeySpaceException.class, () -> second.catalogEpoch(true))
+                                .kind());
+                assertTrue(second.failure().getMessage().contains("a new one opens the directory"));
             }
         }
     }
