@@ -25,7 +25,7 @@ class ReferencePageTest {
         assertEquals(functions, listed("SQL functions", "(FLOTILLA_[A-Z_]+)\\("));
     }
 
-    /** The first cell of each row in the table of a section, in the form that the pattern finds. */
+    /** The first group of each match of the pattern in a section. */
     private static Set<String> listed(String section, String pattern) throws Exception {
         String page = Files.readString(ROOT.resolve("docs/reference.md"));
         int start = page.indexOf("\n## " + section + "\n");
@@ -48,7 +48,12 @@ class ReferencePageTest {
             String columns = query(
                     fixture.session(),
                     "SELECT TABLE_NAME || '.' || COLUMN_NAME FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_SCHEMA = 'FLOTILLA'");
-            assertEquals(new TreeSet<>(Set.of(columns.split(";"))), listed("Tables", "^\\| `([A-Z_]+\\.[A-Z_]+)` \\|"));
+            Set<String> listed = new TreeSet<>();
+            for (String paragraph : listed("Tables", "^\\*\\*([A-Z]+:\\*\\* [^.]+)\\.")) {
+                String table = paragraph.substring(0, paragraph.indexOf(':'));
+                found(paragraph, "`([A-Z_]+)`").forEach(column -> listed.add(table + "." + column));
+            }
+            assertEquals(new TreeSet<>(Set.of(columns.split(";"))), listed);
         }
     }
 
