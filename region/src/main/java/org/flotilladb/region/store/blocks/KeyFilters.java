@@ -57,6 +57,10 @@ final class KeyFilters {
     private long lastBatch;
     private int ticks;
     private boolean closed;
+
+    /** Further scans would probably fail at the same rows, so they wait until rows are replaced. */
+    private boolean hasMetDamage;
+
     private volatile long sizeBytes;
 
     KeyFilters(KvReader stored, BlockSettings settings, Executor background) {
@@ -114,6 +118,9 @@ final class KeyFilters {
         } catch (StorageException e) {
             // The reads that need these rows report the error.
             LOG.debug("Cannot build a bloom filter: {}", e.getMessage());
+            synchronized (this) {
+                hasMetDamage = true;
+            }
         } finally {
             credit.addAndGet(-(covered == null ? filterVersions : VERSIONS_PER_SEEK + keys.size()));
             finish(covered, keys);
@@ -121,7 +128,7 @@ final class KeyFilters {
     }
 
     private synchronized @Nullable KeySpan begin(byte[] key) {
-        if (!closed && at(key) == null) {
+        if (!closed && !hasMetDamage && at(key) == null) {
             Map.Entry<byte[], KeyFilter> before = byStart.floorEntry(key);
             byte[] start = before == null
                     ? KeySpan.ALL.start()
@@ -192,6 +199,7 @@ final class KeyFilters {
     synchronized void forget(long batch, KeySpan span) {
         lastBatch = batch;
         scanned = null;
+        hasMetDamage = false;
         KeyFilter first = at(span.start());
         byStart.tailMap(first == null ? span.start() : first.span.start()).values().stream()
                 .takeWhile(filter -> span.endsAfter(filter.span.start()))
