@@ -19,7 +19,7 @@ class FrameworkSnippetsTest {
     @ParameterizedTest
     @CsvSource({
         "frameworks.md, packaging/bundle/src/test",
-        "testing.md, integrations/junit/src/test examples/ships-log/src/test",
+        "testing.md, integrations/junit/src/test examples/ships-log/src/test packaging/bundle/src/test/frameworks",
         "testcontainers.md, integrations/testcontainers/src/test"
     })
     void eachSnippetIsPartOfATestedApplication(String page, String folders) throws IOException {

@@ -1,0 +1,2 @@
+CREATE TABLE boat (name VARCHAR(100));
+INSERT INTO boat VALUES ('Ada');
