@@ -71,7 +71,7 @@ class ScriptsWithDdlTest {
     @Test
     void fileReturnsNumberOfItsStatements(@TempDir Path directory) throws SQLException, IOException {
         Path file = Files.writeString(directory.resolve("change.sql"), "\ufeff" + SCRIPT);
-        assertEquals(4, statement.executeUpdate("RUNSCRIPT FROM '" + file + "'"));
+        assertEquals(4, statement.executeUpdate("RUNSCRIPT FROM '" + file + "';"));
         assertEquals(199, number("SELECT SUM(is_transactional) FROM copied"));
     }
 

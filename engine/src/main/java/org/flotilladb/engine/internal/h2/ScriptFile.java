@@ -17,7 +17,8 @@ public final class ScriptFile implements AutoCloseable {
     /** Opens the file of a statement for which {@link #canRead} is true. */
     public ScriptFile(SessionLocal session, String sql) {
         session.getUser().checkAdmin();
-        command = session.prepare(sql);
+        // Only a command may end with a semicolon.
+        command = CommandTree.first(session.prepareLocal(sql));
         charset = (Charset) H2Fields.SCRIPT_CHARSET.get(command);
         boolean isOpen = false;
         try {
