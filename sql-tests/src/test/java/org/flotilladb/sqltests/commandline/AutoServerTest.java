@@ -42,6 +42,10 @@ class AutoServerTest {
         return DriverManager.getConnection(url(), "ann", "secret");
     }
 
+    private String urlWithBackups(String place) {
+        return url() + ";BACKUPS=" + folder.resolve(place);
+    }
+
     private JavaProcess start(String... arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--user", "ann", "--password=secret"));
@@ -87,13 +91,14 @@ class AutoServerTest {
 
     @Test
     void nextConnectionOpensTheDirectoryOfAKilledProcess() throws Exception {
-        try (JavaProcess first = start("shell", url())) {
+        try (JavaProcess first = start("shell", urlWithBackups("place"))) {
             run(first, TABLE);
             assertEquals(
                     "28000",
                     assertThrows(SQLException.class, () -> DriverManager.getConnection(url(), "ann", "wrong"))
                             .getSQLState());
-            try (Connection second = connect()) {
+            try (Connection second = DriverManager.getConnection(urlWithBackups("other"), "ann", "secret")) {
+                assertTrue(second.getWarnings().getMessage().contains("still go to " + folder.resolve("place")));
                 second.createStatement().execute("INSERT INTO boat (name) VALUES 'a'");
                 second.createStatement().execute("BACKUP TO '" + folder.resolve("one.backup") + "'");
                 second.setAutoCommit(false);

@@ -48,7 +48,13 @@ public final class StartedDatabase {
         BackupSchedule schedule = database.schedule();
         boolean writesThere = schedule != null && schedule.place().isSameAs(place);
         String missed = checkNotMissed();
-        if (followCopySetting(writesThere) && schedule != null) {
+        KeySpace keySpace = database.transactions().keySpace();
+        // With AUTO_SERVER, a tool in another working directory must not change the backups of the running application.
+        boolean isGuest = !keySpace.isOfThisProcess() && !keySpace.isCluster();
+        if (isGuest && schedule != null && (!writesThere || start.mode() == Mode.COPY)) {
+            return "The backups of " + database.name() + " still go to " + schedule.directory()
+                    + ", because only the process that has opened the directory may change that.";
+        } else if (followCopySetting(writesThere) && schedule != null) {
             return "The database " + database.name() + " is now a copy: its backups to " + schedule.directory()
                     + " have ended, and its scheduled statements are paused.";
         } else if (start.mode() == Mode.HOME && !writesThere) {
