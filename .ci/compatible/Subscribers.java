@@ -44,7 +44,10 @@ public class Subscribers {
         }
         // The subscription of a restored database owes its listener a RESET.
         expect(folder + "/restored", new Subscriber("mailer", "tenant", List.of("outbox"), List.of()), List.of("RESET tenant.outbox"));
-        continueSchedules(folder + "/from-backup;RESTORE_FROM=" + args[1] + "/shop.backup");
+        // Under another name the database is a copy, whose schedules are paused.
+        String copy = folder + "/from-backup;RESTORE_FROM=" + args[1] + "/shop.backup";
+        execute(copy, "public", "CALL FLOTILLA_RESUME_SCHEDULES()");
+        continueSchedules(copy);
     }
 
     private static void record(String url) throws Exception {
