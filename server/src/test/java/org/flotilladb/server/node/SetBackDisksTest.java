@@ -41,8 +41,10 @@ class SetBackDisksTest {
         stopAll();
         copy("n0", "snapshot0");
         copy("n1", "snapshot1");
-        List.of(0, 1, 2).forEach(node -> start(node, "n" + node));
+        // Each commit needs the last node, which thus learns how far the logs of both others have come.
+        List.of(0, 2).forEach(node -> start(node, "n" + node));
         run("INSERT INTO t VALUES (1)");
+        start(1, "n1");
         nodes.remove(0).close();
         run("INSERT INTO t VALUES (2)");
         stopAll();
