@@ -12,9 +12,15 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.flotilladb.Changes;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -129,6 +135,55 @@ class AutoServerTest {
                 assertEquals(0, backup.waitFor(120_000), backup::toString);
                 assertEquals("1a 2a", boats(third));
             }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void guestListensAcrossASplitAndAPauseOfTheFirstProcess() throws Exception {
+        try (JavaProcess first = start("shell", url())) {
+            run(first, TABLE + "; INSERT INTO boat (name) VALUES 'a'");
+            FlotillaDataSource source = new FlotillaDataSource();
+            source.setUrl(url());
+            source.setUser("ann");
+            source.setPassword("secret");
+            BlockingQueue<String> names = new LinkedBlockingQueue<>();
+            try (source;
+                    Connection guest = source.getConnection();
+                    Changes.Registration listener = Changes.of(source)
+                            .tables("boat")
+                            .listen(batch -> batch.forEach(change -> names.add(change.getString("name"))))) {
+                guest.createStatement().execute("CALL FLOTILLA_SPLIT('boat', 2)");
+                run(first, "INSERT INTO boat (name) VALUES 'b'");
+                assertEquals("b", names.take());
+
+                first.signal("STOP");
+                try (Statement waiting = guest.createStatement()) {
+                    waiting.setQueryTimeout(1);
+                    assertThrows(SQLTimeoutException.class, () -> waiting.executeQuery("SELECT * FROM boat"));
+                } finally {
+                    first.signal("CONT");
+                }
+                guest.createStatement().execute("INSERT INTO boat (name) VALUES 'c'");
+                assertEquals("c", names.take());
+                assertEquals("1a 2b 3c", boats(guest));
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void restoreBesideTheApplicationIsRefusedAndChangesNothing() throws Exception {
+        try (Connection application = connect()) {
+            Statement sql = application.createStatement();
+            sql.execute(TABLE);
+            sql.execute("BACKUP TO '" + folder.resolve("one.backup") + "'");
+            sql.execute("INSERT INTO boat (name) VALUES 'a'");
+            try (JavaProcess restore = start("restore", "one.backup", url(), "--replace")) {
+                assertEquals(1, restore.waitFor(120_000), restore::toString);
+                assertTrue(restore.errors().toString().contains("everything but a restore"), restore::toString);
+            }
+            assertEquals("1a", boats(application));
         }
     }
 
