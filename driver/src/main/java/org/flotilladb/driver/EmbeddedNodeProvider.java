@@ -30,15 +30,10 @@ public interface EmbeddedNodeProvider {
      *     a new database
      * @param regionSplitBytes of rows in a Region, past which it is split; 0: as the provider thinks best
      * @param mustExist whether to reject a directory without a database
+     * @param guests null without AUTO_SERVER. With it the first process serves the directory, and the others connect to it
+     * @param loginTimeoutSeconds the longest wait for another process that serves the directory; 0: the default
      */
-    KeySpace openFile(Path directory, int nodes, long regionSplitBytes, boolean mustExist) throws SQLException;
-
-    /**
-     * Like {@link #openFile}, with AUTO_SERVER: the first process serves the directory, and the others connect to it.
-     *
-     * @param loginTimeoutSeconds the longest wait for another process that holds the directory; 0: the default
-     */
-    KeySpace openSharedFile(
+    KeySpace openFile(
             Path directory,
             int nodes,
             long regionSplitBytes,

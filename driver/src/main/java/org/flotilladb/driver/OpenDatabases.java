@@ -72,8 +72,8 @@ final class OpenDatabases {
         private final Path node;
         /** The number of connections, also of guests, and of threads that open one. Guarded by the lock of the map. */
         private int users;
-        /** Guarded by the lock of the map, so that counters can be read without the lock of the database. */
-        private KeySpace keySpace;
+        /** Volatile, so that counters and guests need no lock of the database. */
+        private volatile KeySpace keySpace;
 
         /** The users that have a session. Increases under the lock of the database. */
         private final AtomicInteger sessions = new AtomicInteger();
@@ -102,9 +102,7 @@ final class OpenDatabases {
 
         @Override
         public boolean areWelcome() {
-            synchronized (OPEN) {
-                return keySpace != null;
-            }
+            return keySpace != null;
         }
 
         @Override
@@ -229,9 +227,7 @@ final class OpenDatabases {
                 }
                 open.sessions.incrementAndGet();
                 hasSession = true;
-                synchronized (OPEN) {
-                    keySpace = open.keySpace;
-                }
+                keySpace = open.keySpace;
                 followCatalog(open);
                 // These settings apply only after a successful login.
                 if (url.settings().containsKey(UrlSetting.DB_CLOSE_DELAY)) {
@@ -463,9 +459,7 @@ final class OpenDatabases {
                 keySpace.close();
             }
         }
-        synchronized (OPEN) {
-            open.keySpace = keySpace;
-        }
+        open.keySpace = keySpace;
         open.hideMetrics = MetricSources.add(MetricSource.PROCESS);
         NewDatabases.logStart(url, open.database.name(), keySpace);
         return openingWarning;
@@ -481,13 +475,10 @@ final class OpenDatabases {
                         : EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
             }
             case FILE -> {
-                EmbeddedNodeProvider provider = EmbeddedNodeLoader.find();
                 int nodes = url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0;
                 boolean mustExist = url.flag(UrlSetting.IFEXISTS);
-                yield guests == null
-                        ? provider.openFile(url.path(), nodes, regionSplitBytes(url), mustExist)
-                        : provider.openSharedFile(
-                                url.path(), nodes, regionSplitBytes(url), mustExist, guests, loginTimeoutSeconds);
+                yield EmbeddedNodeLoader.find()
+                        .openFile(url.path(), nodes, regionSplitBytes(url), mustExist, guests, loginTimeoutSeconds);
             }
             case CLUSTER ->
                 ClusterKeySpaces.connect(
@@ -628,11 +619,8 @@ final class OpenDatabases {
 
     private static void close(Open open) {
         SqlDatabase database = open.database;
-        KeySpace keySpace;
-        synchronized (OPEN) {
-            keySpace = open.keySpace;
-            open.keySpace = null;
-        }
+        KeySpace keySpace = open.keySpace;
+        open.keySpace = null;
         open.database = null;
         open.hideMetrics.run();
         open.hideMetrics = () -> {};

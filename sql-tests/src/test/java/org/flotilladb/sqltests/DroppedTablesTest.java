@@ -125,7 +125,7 @@ class DroppedTablesTest {
      * collection.
      */
     private long keysOfTables() throws SQLException {
-        try (KeySpace keySpace = new EmbeddedNodes().openFile(directory.resolve("db"), 1, 0, true)) {
+        try (KeySpace keySpace = new EmbeddedNodes().openFile(directory.resolve("db"), 1, 0, true, null, 0)) {
             KeyTransaction reader =
                     keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 1000));
             KeyCursor cursor = reader.scan(new byte[] {'t'}, new byte[] {'u'}, false, 0);

@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
@@ -111,10 +110,8 @@ public final class ClusterKeySpaces {
 
     /**
      * Connects to the process that has a directory open with AUTO_SERVER.
-     *
-     * @param refused receives the reason if the result is null
      */
-    public static KeySpace connect(DirectoryHost host, Consumer<MessageTransport.Failure> refused) {
+    public static KeySpace connect(DirectoryHost host) throws DirectoryHost.Refusal {
         NettyThreads threads = NettyThreads.ofClient("flotilla-client");
         ClientSecurity secret = new ClientSecurity(null, new LoginCredentials("", "guest", host.secret(), new byte[0]));
         NettyTransport network = new NettyTransport(threads, GuestTransport.POLICY, secret, threads::close);
@@ -126,8 +123,7 @@ public final class ClusterKeySpaces {
                 .failure();
         if (failure != null) {
             transport.close();
-            refused.accept(failure);
-            return null;
+            throw new DirectoryHost.Refusal(failure);
         }
         ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
         TransactionClient client = new TransactionClient(
@@ -138,7 +134,7 @@ public final class ClusterKeySpaces {
         GuestTransport forListening = new GuestTransport(network.sibling(GuestTransport.POLICY), host);
         RegionKeySpace keySpace = new RegionKeySpace(
                 client,
-                RegionKeySpace.Location.CLUSTER,
+                RegionKeySpace.Location.GUEST_OF_DIRECTORY,
                 () -> status(transport, stores, store -> true),
                 transport::failure,
                 () -> null,

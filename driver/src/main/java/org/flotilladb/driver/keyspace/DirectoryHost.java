@@ -12,6 +12,7 @@ import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.flotilladb.base.LocalFiles;
+import org.flotilladb.proto.MessageTransport.Failure;
 
 /**
  * How other processes reach the one that has a directory open with AUTO_SERVER. It writes this record into a file that only its user can read.
@@ -24,6 +25,21 @@ public record DirectoryHost(String directory, String secret, SortedMap<String, I
     public static final String LOOPBACK = "127.0.0.1";
 
     private static final String STORE = "store.";
+
+    /** No host has accepted the secret at these ports. */
+    public static final class Refusal extends Exception {
+        private static final long serialVersionUID = 1;
+        private final Failure.Kind kind;
+
+        Refusal(Failure failure) {
+            super(failure.message());
+            kind = failure.kind();
+        }
+
+        public Failure.Kind kind() {
+            return kind;
+        }
+    }
 
     /** Not durable, because the record means nothing after a crash. */
     public void write(Path file) throws IOException {

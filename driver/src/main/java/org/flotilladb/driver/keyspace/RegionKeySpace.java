@@ -44,6 +44,8 @@ public final class RegionKeySpace implements KeySpace {
         DIRECTORY,
         /** In directories of this process, which also serves other processes of its user. */
         SHARED_DIRECTORY,
+        /** In directories that another process of this user has opened with AUTO_SERVER. */
+        GUEST_OF_DIRECTORY,
         /** In processes of this machine that serve several clients. */
         CLUSTER,
         /** In processes that other machines can reach, see {@link KeySpace#isProtected}. */
@@ -179,7 +181,12 @@ public final class RegionKeySpace implements KeySpace {
 
     /** Whether this is a {@code file:} database that several processes may use. */
     public boolean isSharedDirectory() {
-        return !isOnlyClient() && !isCluster();
+        return location == Location.SHARED_DIRECTORY || isGuest();
+    }
+
+    @Override
+    public boolean isGuest() {
+        return location == Location.GUEST_OF_DIRECTORY;
     }
 
     /** Lets this process take the values of sequences in blocks. Called before a database is opened. */

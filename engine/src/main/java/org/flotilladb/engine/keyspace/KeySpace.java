@@ -38,9 +38,14 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** Whether this is a {@code file:} database that another process has opened with AUTO_SERVER. */
+    default boolean isGuest() {
+        return false;
+    }
+
     /** False for a {@code mem:} or {@code file:} database, in whichever process its Stores run. */
     default boolean isCluster() {
-        return !isOfThisProcess() && directory().isEmpty();
+        return !isOfThisProcess() && !isGuest();
     }
 
     /** Whether all nodes can read tables whose columns were changed without a copy. Their sessions and programs need this. */

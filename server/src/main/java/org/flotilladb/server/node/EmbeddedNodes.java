@@ -75,12 +75,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
     }
 
     @Override
-    public KeySpace openFile(Path path, int nodes, long regionSplitBytes, boolean mustExist) throws SQLException {
-        return openFile(path, nodes, regionSplitBytes, mustExist, null);
-    }
-
-    @Override
-    public KeySpace openSharedFile(
+    public KeySpace openFile(
             Path path,
             int nodes,
             long regionSplitBytes,
@@ -88,12 +83,11 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
             DirectoryGuests guests,
             int loginTimeoutSeconds)
             throws SQLException {
-        return SharedDirectory.open(
-                path, () -> openFile(path, nodes, regionSplitBytes, mustExist, guests), loginTimeoutSeconds);
+        SharedDirectory.AsHost asHost = () -> openOwnFile(path, nodes, regionSplitBytes, mustExist, guests);
+        return guests == null ? asHost.open() : SharedDirectory.open(path, asHost, loginTimeoutSeconds);
     }
 
-    /** @param guests null without AUTO_SERVER */
-    private static KeySpace openFile(
+    private static KeySpace openOwnFile(
             Path path, int nodes, long regionSplitBytes, boolean mustExist, DirectoryGuests guests)
             throws SQLException {
         requireRocksDb();

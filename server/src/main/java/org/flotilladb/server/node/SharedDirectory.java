@@ -5,7 +5,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.DirectoryHost;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -46,13 +45,16 @@ final class SharedDirectory {
                 }
             }
             DirectoryHost host = read(path);
-            AtomicReference<Failure> refusal = new AtomicReference<>();
-            KeySpace asGuest = host == null ? null : ClusterKeySpaces.connect(host, refusal::set);
-            if (asGuest != null) {
-                return asGuest;
+            DirectoryHost.Refusal refusal = null;
+            try {
+                if (host != null) {
+                    return ClusterKeySpaces.connect(host);
+                }
+            } catch (DirectoryHost.Refusal e) {
+                refusal = e;
             }
             long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);
-            boolean isOpening = host != null && refusal.get().kind() == Failure.Kind.LOGIN_UNAVAILABLE;
+            boolean isOpening = refusal != null && refusal.kind() == Failure.Kind.LOGIN_UNAVAILABLE;
             hostSeenMs = isOpening ? waitedMs : hostSeenMs;
             if (waitedMs >= Math.min(limitMs, hostSeenMs + MAX_WAIT_FOR_HOST_MS)) {
                 throw inUse(
@@ -60,9 +62,7 @@ final class SharedDirectory {
                         isOpening
                                 ? "is still opening it: connect again later."
                                 : "does not serve it"
-                                        + (host == null
-                                                ? ""
-                                                : " (" + refusal.get().message() + ")")
+                                        + (refusal == null ? "" : " (" + refusal.getMessage() + ")")
                                         + ": add ;AUTO_SERVER=TRUE to the URL of that process, or stop it.",
                         null);
             }

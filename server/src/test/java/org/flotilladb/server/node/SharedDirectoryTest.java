@@ -12,8 +12,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.base.FailureKind;
@@ -67,7 +65,7 @@ class SharedDirectoryTest {
     }
 
     private KeySpace open(Path directory, int nodes) throws SQLException {
-        return new EmbeddedNodes().openSharedFile(directory, nodes, 0, false, guests, 1);
+        return new EmbeddedNodes().openFile(directory, nodes, 0, false, guests, 1);
     }
 
     private DirectoryHost host() throws IOException {
@@ -75,9 +73,8 @@ class SharedDirectoryTest {
     }
 
     private static Failure.Kind refusalOf(DirectoryHost host) {
-        List<Failure> refusals = new ArrayList<>();
-        assertNull(ClusterKeySpaces.connect(host, refusals::add));
-        return refusals.get(0).kind();
+        return assertThrows(DirectoryHost.Refusal.class, () -> ClusterKeySpaces.connect(host))
+                .kind();
     }
 
     @Test
@@ -150,6 +147,7 @@ class SharedDirectoryTest {
             assertTrue(e.getMessage().contains("is still opening it"), e.getMessage());
             guests.areWelcome = true;
             try (KeySpace second = open(folder, 0)) {
+                assertTrue(second.isGuest());
                 assertFalse(second.isOfThisProcess() || second.isCluster());
                 assertEquals(first.directory(), second.directory());
                 assertEquals(

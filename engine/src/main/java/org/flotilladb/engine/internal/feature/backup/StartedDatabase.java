@@ -48,9 +48,8 @@ public final class StartedDatabase {
         BackupSchedule schedule = database.schedule();
         boolean writesThere = schedule != null && schedule.place().isSameAs(place);
         String missed = checkNotMissed();
-        KeySpace keySpace = database.transactions().keySpace();
         // With AUTO_SERVER, a tool in another working directory must not change the backups of the running application.
-        boolean isGuest = !keySpace.isOfThisProcess() && !keySpace.isCluster();
+        boolean isGuest = database.transactions().keySpace().isGuest();
         if (isGuest && schedule != null && (!writesThere || start.mode() == Mode.COPY)) {
             return "The backups of " + database.name() + " still go to " + schedule.directory()
                     + ", because only the process that has opened the directory may change that.";
