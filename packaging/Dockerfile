@@ -3,6 +3,7 @@
 #   docker build -t flotilla -f packaging/Dockerfile server/target
 ARG JAVA_IMAGE=eclipse-temurin:17-jre
 FROM $JAVA_IMAGE
+# The archive brings the notices and licenses of its libraries: NOTICE and licenses in /opt/flotilla-VERSION.
 ADD flotilla-*.tar.gz /opt/
 # The first call stores the classes for a quick start. Kubernetes and the owners of mounted files can refer to the fixed user ID.
 RUN ln -s /opt/flotilla-*/bin/flotilla /usr/local/bin/flotilla \

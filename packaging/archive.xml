@@ -10,24 +10,45 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/packaging/README.md.in</source>
+      <destName>README.md</destName>
+      <filtered>true</filtered>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
   <fileSets>
+    <fileSet>
+      <directory>${maven.multiModuleProjectDirectory}</directory>
+      <outputDirectory>bin</outputDirectory>
+      <includes><include>flotilla.cmd</include></includes>
+      <lineEnding>crlf</lineEnding>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${maven.multiModuleProjectDirectory}/packaging</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes><include>NOTICE</include><include>licenses/**</include></includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
         <include>LICENSE</include>
-        <include>README.md</include>
         <include>CHANGELOG.md</include>
         <include>docs/**</include>
-        <include>packaging/**</include>
+        <include>packaging/Dockerfile</include>
+        <include>packaging/*.json</include>
+        <include>packaging/*.service</include>
+        <include>packaging/*.yaml</include>
+        <!-- The manual links to these. -->
+        <include>examples/ships-log/src/**</include>
+        <include>raft/DESIGN.md</include>
+        <include>tools/DESIGN.md</include>
       </includes>
-      <excludes>
-        <exclude>packaging/archive.xml</exclude>
-        <exclude>packaging/bom/**</exclude>
-        <exclude>packaging/bundle/**</exclude>
-        <exclude>packaging/relocations/**</exclude>
-      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

@@ -28,8 +28,17 @@
 
   <build>
     <resources>
-      <resource><directory>src/main/resources</directory></resource>
       <resource><directory>../..</directory><includes><include>LICENSE</include></includes><targetPath>META-INF</targetPath></resource>
+      <resource>
+        <directory>..</directory><targetPath>META-INF</targetPath>
+        <includes>
+          <include>NOTICE</include>
+          <include>licenses/asm.txt</include>
+          <include>licenses/h2.txt</include>
+          <include>licenses/netty.txt</include>
+          <include>licenses/protobuf.txt</include>
+        </includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>
