@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
   <groupId>org.flotilladb</groupId>
   <artifactId>flotilla-parent</artifactId>
@@ -14,6 +15,13 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <!-- packaging/release asks for these properties. Other builds publish nothing, and leave them open. -->
+  <url>${publisher.url}</url>
+  <developers><developer><name>${publisher.name}</name><email>${publisher.email}</email></developer></developers>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <url>${publisher.scm}</url>
+    <connection>scm:git:${publisher.scm}</connection>
+  </scm>
 
   <modules>
     <module>base</module>
@@ -122,6 +130,7 @@
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><version>${hikari.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
+      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
@@ -210,7 +219,18 @@
           </executions>
         </plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.7.3</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.7.3</version>
+          <!-- A published pom has no parent, no properties and no dependencies of tests. -->
+          <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
+          <configuration>
+            <flattenMode>ossrh</flattenMode>
+            <!-- The relocations. -->
+            <pomElements><distributionManagement>keep</distributionManagement></pomElements>
+            <outputDirectory>${project.build.directory}</outputDirectory>
+            <flattenedPomFilename>flotilla.pom</flattenedPomFilename>
+            <updatePomFile>true</updatePomFile>
+          </configuration>
+        </plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId><version>0.6.1</version>
           <configuration>
@@ -314,8 +334,9 @@
       </build>
     </profile>
     <profile>
-      <!-- What a public repository wants beside each jar: sources and Javadoc. -->
+      <!-- Sources and Javadoc beside each jar, the archive (in cli), and the jar for SQL tools. packaging/release uses it. -->
       <id>release</id>
+      <modules><module>packaging/standalone</module></modules>
       <properties><sources.jar>true</sources.jar></properties>
       <build>
         <plugins>
@@ -324,14 +345,43 @@
             <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version>
+            <!-- Each public type of the exported packages has Javadoc. The tool javadoc can only demand it of all members and parameters. -->
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-checkstyle-plugin</artifactId><version>3.6.0</version>
+            <executions><execution><id>documented-types</id><phase>prepare-package</phase><goals><goal>check</goal></goals></execution></executions>
             <configuration>
-              <doclint>none</doclint>
+              <skip>${maven.javadoc.skip}</skip>
+              <includes>org/flotilladb/*.java,**/flotilladb/spring/*,**/flotilladb/micrometer/*,**/flotilladb/raft/**,**/flotilladb/junit/*,**/flotilladb/testcontainers/*</includes>
+              <includeResources>false</includeResources>
+              <includeTestResources>false</includeTestResources>
+              <checkstyleRules><module name="Checker"><module name="TreeWalker"><module name="MissingJavadocType" /></module></module></checkstyleRules>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version>
+            <!-- Before the shade plugin replaces the pom, and with it the directory of the module. -->
+            <executions><execution><id>javadoc</id><phase>prepare-package</phase><goals><goal>jar</goal></goals></execution></executions>
+            <configuration>
+              <doclint>reference</doclint>
+              <additionalOptions>
+                <option>-Xdoclint/package:org.flotilladb,org.flotilladb.spring,org.flotilladb.micrometer,org.flotilladb.raft,org.flotilladb.raft.*,org.flotilladb.junit,org.flotilladb.testcontainers</option>
+              </additionalOptions>
+              <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option><option>-J-XX:+UseSerialGC</option></additionalJOptions>
+              <legacyMode>true</legacyMode>
+              <!-- The plugin would link to pages below the project's URL, which do not exist. -->
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <bottom>Flotilla is available under the Apache License, Version 2.0.</bottom>
+              <locale>en</locale>
+              <use>false</use>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
+              <!-- For the Javadoc of the one jar, whose pom must not name these libraries. -->
+              <additionalDependencies>
+                <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
+                <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
+              </additionalDependencies>
             </configuration>
-            <executions><execution><id>javadoc</id><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
+          <plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId></plugin>
         </plugins>
       </build>
     </profile>

@@ -14,6 +14,8 @@
   <properties>
     <!-- Many of its tests wait for locks and for other processes. -->
     <test.forks>3</test.forks>
+    <!-- Its jar is empty. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>

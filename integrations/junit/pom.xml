@@ -27,29 +27,5 @@
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <!-- The published pom has no parent, like that of the one jar. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>flatten-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>flatten</goal>
-            </goals>
-          </execution>
-        </executions>
-        <configuration>
-          <outputDirectory>${project.build.directory}</outputDirectory>
-          <flattenedPomFilename>flotilla.pom</flattenedPomFilename>
-          <pomElements>
-            <name>keep</name>
-            <description>keep</description>
-          </pomElements>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
+  <build><plugins><plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId></plugin></plugins></build>
 </project>

@@ -15,6 +15,12 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <url>${publisher.url}</url>
+  <developers><developer><name>${publisher.name}</name><email>${publisher.email}</email></developer></developers>
+  <scm>
+    <url>${publisher.scm}</url>
+    <connection>scm:git:${publisher.scm}</connection>
+  </scm>
 
   <dependencyManagement>
     <dependencies>
@@ -43,4 +49,26 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The published pom has the values of the publisher's properties. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.7.3</version>
+            <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
+            <configuration>
+              <flattenMode>ossrh</flattenMode>
+              <pomElements><dependencyManagement>expand</dependencyManagement></pomElements>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <updatePomFile>true</updatePomFile>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

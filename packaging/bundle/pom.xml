@@ -143,28 +143,28 @@
       <plugin>
         <!-- After shading: the published pom has no parent, and only the dependencies outside the jar. -->
         <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId>
-        <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
-        <configuration>
-          <outputDirectory>${project.build.directory}</outputDirectory>
-          <flattenedPomFilename>flotilla.pom</flattenedPomFilename>
-          <pomElements><name>keep</name><description>keep</description></pomElements>
-        </configuration>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- The jar has no sources of its own. Its Javadoc is that of the public package. -->
+      <!-- The jar has no sources of its own. Its Javadoc is that of the public types. -->
       <id>release</id>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <includeDependencySources>true</includeDependencySources>
-              <dependencySourceIncludes><dependencySourceInclude>org.flotilladb:flotilla-driver</dependencySourceInclude></dependencySourceIncludes>
-              <sourceFileIncludes><sourceFileInclude>org/flotilladb/*.java</sourceFileInclude></sourceFileIncludes>
+              <sourcepath>${project.basedir}/../../driver/src/main/java;${project.basedir}/../../raft/src/main/java</sourcepath>
+              <sourceFileIncludes>
+                <include>org/flotilladb/*.java</include>
+                <include>org/flotilladb/micrometer/*.java</include>
+                <include>org/flotilladb/spring/OnChange.java</include>
+                <include>org/flotilladb/raft/**/*.java</include>
+              </sourceFileIncludes>
+              <doctitle>Flotilla ${project.version}</doctitle>
+              <windowtitle>Flotilla ${project.version}</windowtitle>
             </configuration>
           </plugin>
         </plugins>
