@@ -238,6 +238,24 @@ class CommandScriptTest {
         assertEquals(serial, process.output().get(0).contains("-XX:+UseSerialGC"), process.toString());
     }
 
+    @Test
+    void pathsAreConvertedForMavenAndJavaInGitBash() throws Exception {
+        executable("cygpath", """
+                #!/bin/sh
+                if [ "$1" = -u ]; then echo "$3" | sed 's/C://g; s/;/:/g'; else echo "$3" | sed 's/:/;C:/g; s/^/C:/'; fi
+                """);
+        executable("java", "#!/bin/sh\necho 'openjdk version \"17\"' \"$@\"");
+        Files.writeString(
+                folder.resolve("classpath"),
+                "C:" + Files.createFile(folder.resolve("a.jar")) + ";C:" + Files.createFile(folder.resolve("b.jar")));
+        List<String> command = command("--version");
+        command.set(2, "JAVA_HOME=");
+        JavaProcess process = run(0, command);
+        assertTrue(
+                process.output().get(0).matches(".* -cp C:/.*cli-0.1.jar;C:/.*a.jar;C:/.*b.jar .*"),
+                process.toString());
+    }
+
     /** Writes the fake Maven with a version and an additional action. */
     private void mvn(String version, String more) throws Exception {
         executable("mvn", """
