@@ -28,11 +28,15 @@ public record CapturedMain(int code, String out, String err) {
             System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
             System.setIn(new ByteArrayInputStream(input));
             int code = Main.run(System.out, System.err, args);
-            return new CapturedMain(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+            return new CapturedMain(code, text(out), text(err));
         } finally {
             System.setOut(oldOut);
             System.setErr(oldErr);
             System.setIn(oldIn);
         }
+    }
+
+    private static String text(ByteArrayOutputStream bytes) {
+        return bytes.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
     }
 }

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A schedule that also stores the changes, on real Stores. */
@@ -216,6 +218,7 @@ class LogOfChangesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a directory with an open file cannot be moved")
     void unreachablePlaceIsReportedAndTheLogCatchesUp() throws Exception {
         Path away = Files.move(backups, folder.resolve("away"));
         run("INSERT INTO t VALUES 2");

@@ -93,6 +93,11 @@ class AutoServerTest {
                 assertEquals("1a 2b 3c 4d", boats(again));
             }
         }
+        // This process closes the directory when it has noticed the end of its guest. Until then, Windows keeps the
+        // files.
+        while (Files.exists(folder.resolve("harbor/LOCK.pid"))) {
+            Thread.yield();
+        }
     }
 
     @Test

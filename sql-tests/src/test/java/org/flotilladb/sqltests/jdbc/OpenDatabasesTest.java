@@ -17,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -129,6 +131,7 @@ class OpenDatabasesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links need a privilege")
     void symbolicLinkOpensSameDatabase(@TempDir Path folder) throws Exception {
         Path real = folder.resolve("real");
         try (Connection connection = DriverManager.getConnection("jdbc:flotilla:file:" + real);
@@ -140,6 +143,7 @@ class OpenDatabasesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a directory inherits its permissions")
     void directoryIsAccessibleOnlyToOwner(@TempDir Path folder) throws Exception {
         Path data = folder.resolve("private");
         run("jdbc:flotilla:file:" + data, "CREATE TABLE t (id INT)");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
@@ -32,6 +31,8 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
@@ -100,6 +101,7 @@ class RocksStoresTest {
 
     /** A reused file gets the next number and keeps its inode. Otherwise each number would be a new file. */
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no keys")
     void logFilesAreReused() throws IOException {
         RocksLogStore store = new RocksLogStore(log(), null, SMALL_BUFFER_BYTES);
         TreeMap<Object, TreeSet<String>> namesByFile = new TreeMap<>(Comparator.comparing(String::valueOf));
@@ -109,7 +111,6 @@ class RocksStoresTest {
                 for (Path file : logFiles()) {
                     Object inode = Files.readAttributes(file, BasicFileAttributes.class)
                             .fileKey();
-                    assumeTrue(inode != null, "this file system has no file keys");
                     namesByFile
                             .computeIfAbsent(inode, i -> new TreeSet<>())
                             .add(file.getFileName().toString());

@@ -261,7 +261,8 @@ final class StoresOnDisk {
                 Path target = to.resolve(from.relativize(each).toString());
                 if (Files.isDirectory(each)) {
                     Files.createDirectories(target);
-                } else {
+                } else if (!each.endsWith("LOCK")) {
+                    // Windows lets no other handle read the lock file of an open database.
                     Files.copy(each, target);
                 }
             }
