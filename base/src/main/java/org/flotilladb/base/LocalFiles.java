@@ -1,5 +1,6 @@
 package org.flotilladb.base;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -9,6 +10,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclEntryPermission;
+import java.nio.file.attribute.AclEntryType;
+import java.nio.file.attribute.AclFileAttributeView;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
@@ -22,6 +27,12 @@ import java.util.stream.Stream;
  */
 public final class LocalFiles {
     private LocalFiles() {}
+
+    /** Like {@link Path#of}, but a first name {@code ~} is the home directory, as in a shell. */
+    public static Path path(String text) {
+        boolean isInHome = text.equals("~") || text.startsWith("~/") || text.startsWith("~" + File.separator);
+        return Path.of(isInHome ? System.getProperty("user.home") + text.substring(1) : text);
+    }
 
     /** Creates or replaces a small file, through {@code NAME.new}. A crash leaves the old text or the new. Durable on return. */
     public static void replace(Path file, String text) throws IOException {
@@ -96,6 +107,22 @@ public final class LocalFiles {
                 : new FileAttribute<?>[0];
     }
 
+    /**
+     * Lets only its owner use a new file, on a file system whose permissions are access control lists. Call it before
+     * the file gets its secret. Other file systems need {@link #withMode}.
+     */
+    public static void restrictAcl(Path file) throws IOException {
+        AclFileAttributeView view = Files.getFileAttributeView(file, AclFileAttributeView.class);
+        // Windows offers the view also for FAT, which has no permissions.
+        if (view != null && Files.getFileStore(file).supportsFileAttributeView("acl")) {
+            view.setAcl(List.of(AclEntry.newBuilder()
+                    .setType(AclEntryType.ALLOW)
+                    .setPrincipal(view.getOwner())
+                    .setPermissions(AclEntryPermission.values())
+                    .build()));
+        }
+    }
+
     public static void setMode(Path path, String mode) throws IOException {
         if (isPosix(path)) {
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
@@ -107,7 +134,7 @@ public final class LocalFiles {
         return isPosix(file) && !PosixFilePermissions.fromString(mode).containsAll(Files.getPosixFilePermissions(file));
     }
 
-    private static boolean isPosix(Path path) {
+    public static boolean isPosix(Path path) {
         return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A file that exists until it is closed or garbage collected. If the operating system allows it, the file is deleted immediately after it was
- * opened, so that a killed process leaves no file. Safe for many threads.
+ * opened, so that a killed process leaves no file. Otherwise the next process deletes it, see {@link TemporarySpace}. Safe for many threads.
  */
 public final class TemporaryFile implements AutoCloseable {
     /** If unused files may use more disk space than this, a garbage collection is requested to find them. */
@@ -36,7 +36,7 @@ public final class TemporaryFile implements AutoCloseable {
 
     public TemporaryFile(String suffix, TemporarySpace space) throws IOException {
         this.space = space;
-        Path path = Files.createTempFile("flotilla-", suffix);
+        Path path = Files.createTempFile(TemporarySpace.FILE_PREFIX, suffix);
         file = new RandomAccessFile(path.toFile(), "rw");
         delete(path);
         RandomAccessFile closing = file;

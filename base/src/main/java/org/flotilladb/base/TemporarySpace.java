@@ -1,10 +1,19 @@
 package org.flotilladb.base;
 
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Limits the total size of some temporary files, such as those of the open transactions of a database. Thread-safe. */
 public final class TemporarySpace {
+    static final String FILE_PREFIX = "flotilla-temporary-";
+
+    static {
+        deleteFilesOfKilledProcesses();
+    }
+
     private final AtomicLong usedBytes = new AtomicLong();
     private final long maxBytes;
     private final String setting;
@@ -13,6 +22,20 @@ public final class TemporarySpace {
     public TemporarySpace(long maxBytes, String setting) {
         this.maxBytes = maxBytes;
         this.setting = setting;
+    }
+
+    /**
+     * Windows cannot delete an open {@link TemporaryFile}. So a killed process leaves its files, and those of running
+     * processes are safe from this method. It runs when a process opens its first directory or temporary file.
+     */
+    private static void deleteFilesOfKilledProcesses() {
+        File directory = new File(System.getProperty("java.io.tmpdir"));
+        File[] files = LocalFiles.isPosix(Path.of(""))
+                ? null
+                : directory.listFiles((in, name) -> name.startsWith(FILE_PREFIX));
+        if (files != null) {
+            Arrays.stream(files).forEach(File::delete);
+        }
     }
 
     public static TemporarySpace unlimited() {

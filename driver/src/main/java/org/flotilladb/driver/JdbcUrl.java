@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.flotilladb.base.LocalFiles;
 import org.flotilladb.proto.tls.CertificateFiles;
 import org.slf4j.LoggerFactory;
 
@@ -268,20 +269,21 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         if (text.isEmpty()) {
             throw malformed(url, "the path of a directory is missing");
         }
-        String full =
-                text.equals("~") || text.startsWith("~/") ? System.getProperty("user.home") + text.substring(1) : text;
+        String mistake = PathMistakes.in(text);
         try {
-            Path path = withoutLinks(Path.of(full).toAbsolutePath().normalize());
-            if (path.getFileName() == null) {
-                throw malformed(url, "the path must name a directory below the root");
-            }
-            String mistake = PathMistakes.in(text);
+            Path path = withoutLinks(LocalFiles.path(text).toAbsolutePath().normalize());
             if (mistake != null && PathMistakes.isUnused(path)) {
                 throw malformed(url, "its path " + mistake);
             }
+            if (path.getFileName() == null) {
+                throw malformed(url, "the path must name a directory below the root");
+            }
             return path;
         } catch (InvalidPathException e) {
-            throw malformed(url, "'" + text + "' is not a path (" + e.getReason() + ")");
+            // Windows permits no colon in a name, so an address ends here.
+            throw malformed(
+                    url,
+                    mistake != null ? "its path " + mistake : "'" + text + "' is not a path (" + e.getReason() + ")");
         }
     }
 

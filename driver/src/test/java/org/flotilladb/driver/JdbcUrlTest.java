@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -15,6 +16,8 @@ import java.util.Map;
 import java.util.Properties;
 import org.flotilladb.driver.JdbcUrl.Kind;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,10 +55,12 @@ class JdbcUrlTest {
         assertEquals(here.resolve("x"), parse("file:x").path());
         Path home = Path.of(System.getProperty("user.home")).toRealPath();
         assertEquals(home.resolve("x"), parse("file:~/x").path());
+        assertEquals(home.resolve("x"), parse("file:~" + File.separator + "x").path());
         assertEquals(here.resolve("~x"), parse("file:~x").path(), "only ~ and ~/ are the home directory");
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links need a privilege")
     void symbolicLinkIsSameDatabase(@TempDir Path folder) throws Exception {
         Path real = Files.createDirectory(folder.resolve("real"));
         Path link = Files.createSymbolicLink(folder.resolve("link"), real);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CertsCommandTest {
@@ -37,7 +38,7 @@ class CertsCommandTest {
     void directoryHasTheFirstNameAsItWasWritten() {
         CapturedMain run = CapturedMain.run("certs", folder.toString(), "[2001:DB8::1],db1", "10.0.0.5", "DB2.");
         assertEquals(0, run.code(), run.err());
-        for (String directory : List.of("2001:db8::1", "10.0.0.5", "db2")) {
+        for (String directory : List.of(OS.WINDOWS.isCurrentOs() ? "2001_db8__1" : "2001:db8::1", "10.0.0.5", "db2")) {
             assertTrue(Files.exists(folder.resolve(directory).resolve("node.crt")), run.out());
         }
     }
@@ -57,7 +58,7 @@ class CertsCommandTest {
     void unusableDirectoryIsReported() throws Exception {
         Path file = Files.writeString(folder.resolve("file"), "");
         assertError(1, file + " is a file", file.toString(), "db1");
-        assertError(1, file + "/certs: ", file + "/certs", "db1");
+        assertError(1, file.resolve("certs") + (OS.WINDOWS.isCurrentOs() ? "" : ": "), file + "/certs", "db1");
         Files.writeString(folder.resolve("ca.crt"), "");
         assertError(1, "ca.key is missing", folder.toString(), "db1");
     }

@@ -1,6 +1,5 @@
 package org.flotilladb.driver.keyspace;
 
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -50,7 +49,8 @@ public record DirectoryHost(String directory, String secret, SortedMap<String, I
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(temporary);
         Files.createFile(temporary, LocalFiles.withMode(temporary, "rw-------"));
-        try (OutputStream out = new FileOutputStream(temporary.toFile())) {
+        LocalFiles.restrictAcl(temporary);
+        try (OutputStream out = Files.newOutputStream(temporary)) {
             text.store(out, null);
         }
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);

@@ -7,10 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclEntryPermission;
+import java.nio.file.attribute.AclEntryType;
+import java.nio.file.attribute.AclFileAttributeView;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -95,6 +102,35 @@ class SharedDirectoryTest {
                     .failure());
         }
         assertNull(host());
+    }
+
+    @Test
+    void secretIsWrittenForItsOwnerAloneOnWindows() throws IOException {
+        List<AclEntry> inherited = List.of(AclEntry.newBuilder()
+                .setType(AclEntryType.ALLOW)
+                .setPrincipal(() -> "Users")
+                .setPermissions(AclEntryPermission.READ_DATA)
+                .build());
+        try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows().toBuilder()
+                .setAttributeViews("acl")
+                .setDefaultAttributeValue("acl:acl", inherited)
+                .build())) {
+            // Under Windows, the real file system is tested, too.
+            for (Path directory : List.of(windows.getPath("C:\\"), folder)) {
+                Path file = directory.resolve(DataDirectory.HOST);
+                new DirectoryHost("db", "secret", new TreeMap<>()).write(file);
+                AclFileAttributeView view = Files.getFileAttributeView(file, AclFileAttributeView.class);
+                if (view != null) {
+                    // Wine adds the system to each list.
+                    assertEquals(
+                            List.of(view.getOwner().getName()),
+                            view.getAcl().stream()
+                                    .map(entry -> entry.principal().getName())
+                                    .filter(name -> !name.endsWith("\\SYSTEM"))
+                                    .toList());
+                }
+            }
+        }
     }
 
     /** Each of these would be accepted behind TLS, where the certificate shows who answers. */

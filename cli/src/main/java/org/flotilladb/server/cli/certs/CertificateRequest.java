@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.certs;
 
+import java.io.File;
 import java.net.IDN;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -29,6 +30,8 @@ public record CertificateRequest(
 
     public CertificateRequest {
         hosts = List.copyOf(hosts);
+        // Windows refuses the characters of an IPv6 address or a wildcard in the name of a directory.
+        directory = File.separatorChar == '/' ? directory : directory.replaceAll("[:*?\"<>|]", "_");
     }
 
     /**

@@ -66,6 +66,9 @@ final class PemFiles {
         try {
             temporary = Files.createTempFile(
                     file.getParent(), file.getFileName().toString(), ".tmp", LocalFiles.withMode(file, mode));
+            if (content.getType().equals(KEY)) {
+                LocalFiles.restrictAcl(temporary);
+            }
             Files.writeString(temporary, text.toString());
             LocalFiles.syncFile(temporary);
             if (replace) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.base.LocalFiles;
 import org.flotilladb.server.cli.common.CliException;
 
 /**
@@ -54,7 +55,7 @@ public record MetaCommandText(String name, String argument) {
     /** Replaces {@code ~/} by the home directory, as the shell of the system would. */
     public static Path path(String name) {
         try {
-            return Path.of(name.startsWith("~/") ? System.getProperty("user.home") + name.substring(1) : name);
+            return LocalFiles.path(name);
         } catch (InvalidPathException e) {
             throw new CliException("a file cannot have this name: " + e.getReason(), e);
         }

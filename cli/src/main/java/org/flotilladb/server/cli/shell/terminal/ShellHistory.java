@@ -26,6 +26,7 @@ final class ShellHistory extends DefaultHistory {
         try {
             if (!Files.exists(file)) {
                 Files.createFile(file, LocalFiles.withMode(file, PRIVATE_MODE));
+                LocalFiles.restrictAcl(file);
             } else if (Files.isRegularFile(file)) {
                 LocalFiles.setMode(file, PRIVATE_MODE);
             }

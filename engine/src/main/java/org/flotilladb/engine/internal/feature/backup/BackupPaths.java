@@ -4,10 +4,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.base.LocalFiles;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.feature.backup.place.DirectoryPlace;
@@ -31,8 +31,7 @@ public final class BackupPaths {
         Matcher scheme = SCHEME.matcher(text);
         try {
             if (!scheme.lookingAt()) {
-                String expanded = text.startsWith("~/") ? System.getProperty("user.home") + text.substring(1) : text;
-                return new DirectoryPlace(Path.of(expanded).toAbsolutePath().normalize());
+                return new DirectoryPlace(LocalFiles.path(text).toAbsolutePath().normalize());
             }
             if (scheme.group(1).equalsIgnoreCase(BUCKET)) {
                 if (ModuleLayer.boot().findModule("java.net.http").isEmpty()) {

@@ -8,6 +8,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -69,6 +70,12 @@ public record DirectoryPlace(Path directory, boolean isFolder) implements Backup
 
     @Override
     public List<String> list() throws IOException {
+        // Windows would report a path below a file as missing, which passes for a place without backups.
+        for (Path path = directory; path != null && !Files.isDirectory(path); path = path.getParent()) {
+            if (Files.isRegularFile(path)) {
+                throw new NotDirectoryException(path.toString());
+            }
+        }
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).toList();
         } catch (UncheckedIOException e) {
