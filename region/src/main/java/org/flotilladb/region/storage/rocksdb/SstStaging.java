@@ -95,7 +95,7 @@ final class SstStaging {
     }
 
     /**
-     * Ingests the files of one column family. RocksDB moves hard links, so the files remain. During the ingestion,
+     * Ingests the files of one column family. RocksDB moves hard links or copies, so the files remain. During the ingestion,
      * RocksDB reads its own files that overlap the range. If one of them is damaged, which can be the reason for the
      * snapshot, the rows are written like others instead.
      */
@@ -113,10 +113,12 @@ final class SstStaging {
         if (files.isEmpty()) {
             return;
         }
-        try (IngestExternalFileOptions options = new IngestExternalFileOptions().setMoveFiles(true)) {
+        // Windows may keep a deleted link while RocksDB has the file open, so the collection could not be dropped.
+        boolean usesLinks = LocalFiles.isPosix(collection);
+        try (IngestExternalFileOptions options = new IngestExternalFileOptions().setMoveFiles(usesLinks)) {
             List<String> links = new ArrayList<>();
             for (Path file : files) {
-                links.add(link(file).toString());
+                links.add((usesLinks ? link(file) : file).toString());
             }
             db.ingestExternalFile(handle, links, options);
         } catch (IOException e) {
