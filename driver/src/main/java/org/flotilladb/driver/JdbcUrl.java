@@ -101,6 +101,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         // URLs of H2 have this value in all forms.
         settings.remove(UrlSetting.AUTO_SERVER, "FALSE");
         UrlSettings.checkForm(settings, kind.form);
+        JavaModules.require(kind, settings);
         long places = Stream.of(UrlSetting.BACKUPS, UrlSetting.RESTORE_FROM)
                 .filter(each -> !settings.getOrDefault(each, "").isEmpty())
                 .count();
