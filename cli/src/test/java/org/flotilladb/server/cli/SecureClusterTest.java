@@ -476,6 +476,8 @@ class SecureClusterTest {
         CapturedMain expiring = CapturedMain.run(
                 "status", secured, "--certs", certificates.resolve("client-SA").toString());
         assertTrue(expiring.toString().contains("expires"), expiring.toString());
+        CapturedMain refused = CapturedMain.run("status", secured);
+        assertTrue(refused.toString().contains("No node accepts this client"), refused.toString());
         CapturedMain insecure = CapturedMain.run("status", open);
         assertTrue(insecure.toString().contains("neither encryption nor a login"), insecure.toString());
         assertEquals(

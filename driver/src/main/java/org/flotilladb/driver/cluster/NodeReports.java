@@ -54,6 +54,11 @@ public final class NodeReports {
         boolean runs() {
             return status != null || kind == MessageTransport.Failure.Kind.LOGIN_UNAVAILABLE;
         }
+
+        boolean refuses() {
+            return kind == MessageTransport.Failure.Kind.NOT_AUTHENTICATED
+                    || kind == MessageTransport.Failure.Kind.REFUSED;
+        }
     }
 
     /** The responses by address: first the given nodes, then the nodes that these know. */
@@ -236,7 +241,9 @@ public final class NodeReports {
                 .collect(Collectors.joining(" and "));
         long running = reports.values().stream().filter(Report::runs).count();
         if (running == 0) {
-            return "No node answers: " + missing + ". Start the nodes, or correct the addresses.";
+            return reports.values().stream().anyMatch(Report::refuses)
+                    ? "No node accepts this client: " + missing + ". Check --certs, --ca, --user and --password."
+                    : "No node answers: " + missing + ". Start the nodes, or correct the addresses.";
         }
         if (mayServe && answers.stream().anyMatch(status -> status.getStoreId() != 0 && !isCutOff(status))) {
             return null;
