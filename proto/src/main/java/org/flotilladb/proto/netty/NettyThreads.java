@@ -12,6 +12,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.InternalThreadLocalMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.CallerThread;
@@ -42,6 +43,8 @@ public final class NettyThreads implements AutoCloseable {
 
     /** Null until another node connects. Written under the monitor. */
     private volatile EventLoop peerLoop;
+
+    private volatile boolean isTimerStarted;
 
     /** Guarded by this. */
     private boolean closed;
@@ -94,6 +97,17 @@ public final class NettyThreads implements AutoCloseable {
     }
 
     HashedWheelTimer timer() {
+        if (!isTimerStarted) {
+            // Netty discards an interrupt while it waits for the thread of the timer. So another thread waits there,
+            // and join keeps it.
+            DefaultThreadFactory starter = new DefaultThreadFactory(name + "-timer-start", true);
+            CompletableFuture.runAsync(
+                            timer::start, task -> starter.newThread(task).start())
+                    // A timer that has stopped tells the caller itself.
+                    .exceptionally(stopped -> null)
+                    .join();
+            isTimerStarted = true;
+        }
         return timer;
     }
 

@@ -97,6 +97,21 @@ class NettyTransportTest {
         }
     }
 
+    /** The first request waits only if the thread of the timer has not run yet, so one attempt may miss the fault. */
+    @Test
+    void firstRequestKeepsTheInterruptOfItsThread() throws Exception {
+        String address = closedAddress();
+        for (int attempt = 0; attempt < 50; attempt++) {
+            NettyThreads fresh = new NettyThreads("test-fresh", 1);
+            NettyTransport first = new NettyTransport(fresh, HandshakePolicy.CLIENT, ClientSecurity.NONE, fresh::close);
+            Thread.currentThread().interrupt();
+            first.request(address, STATUS_REQUEST, LONG_MS, new Outcome());
+            boolean isInterrupted = Thread.interrupted();
+            first.close();
+            assertTrue(isInterrupted);
+        }
+    }
+
     @Test
     void requestLeavesBeforeBusyThreadEnds() throws Exception {
         BlockingQueue<MessageHandler.Responder> arrived = new LinkedBlockingQueue<>();
