@@ -63,6 +63,9 @@ final class TransactionLocks {
 
     private int largeBeats;
 
+    /** Whether {@link #releaseAll} has run. A transaction is over when its commit begins, but needs its locks until that ends. */
+    private boolean areReleased;
+
     /** See {@link Transaction#abandon}. */
     private volatile boolean isAbandoned;
 
@@ -292,8 +295,8 @@ final class TransactionLocks {
         synchronized (transaction) {
             LockAttempt now = pending;
             for (byte[] key : keys) {
-                boolean isNeeded = buffer.holds(key) || (now != null && now.requests(key));
-                if (!isNeeded || transaction.isOver()) {
+                boolean isAwaited = now != null && now.requests(key) && !transaction.isOver();
+                if (areReleased || (!buffer.holds(key) && !isAwaited)) {
                     unneeded.add(key);
                 }
             }
@@ -327,6 +330,7 @@ final class TransactionLocks {
     void releaseAll(boolean committed) {
         List<byte[]> keys;
         synchronized (transaction) {
+            areReleased = true;
             if (primary != null) {
                 keeper.ends(transaction.startTs());
             }

@@ -147,6 +147,45 @@ class GeneratedKeysTest {
         assertTrue(generate());
     }
 
+    @Test
+    void heartbeatThatReturnsDuringTheCommitReleasesNoLock() {
+        store.done(insert.lock(PARENT, 0));
+        insert.beginStatement();
+        store.done(insert.deferTimestamp(true));
+        assertTrue(generate());
+        CompletableFuture<CompletableFuture<Void>> commit = new CompletableFuture<>();
+        store.losesRequest = request -> {
+            if (request.getLockKeys().getKeep() && request.getLockKeys().getKeysCount() > 0 && !commit.isDone()) {
+                commit.complete(insert.commit());
+            }
+            return request.hasPrewrite();
+        };
+        store.done(commit);
+        store.run(50);
+
+        assertFails(FailureKind.LOCK_TIMEOUT, store.client().begin(true).lock(PARENT, 0));
+        store.losesRequest = request -> false;
+        store.done(commit.join());
+        assertArrayEquals(MINE, store.done(store.client().begin(true).lock(KEY, 0)));
+    }
+
+    @Test
+    void heartbeatThatArrivesAfterTheRollbackLeavesNoLock() {
+        assertTrue(generate());
+        CompletableFuture<Void> rollback = new CompletableFuture<>();
+        store.losesRequest = request -> {
+            if (request.getLockKeys().getKeep() && request.getLockKeys().getKeysCount() > 0) {
+                insert.rollback();
+                rollback.complete(null);
+            }
+            return false;
+        };
+        store.done(rollback);
+        store.run(50);
+
+        assertNull(store.done(store.client().begin(true).lock(KEY, 0)));
+    }
+
     private boolean generate() {
         store.done(requestValue());
         insert.insert(KEY, MINE);
