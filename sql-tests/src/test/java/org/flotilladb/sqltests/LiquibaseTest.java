@@ -117,6 +117,36 @@ class LiquibaseTest {
         }
     }
 
+    @Test
+    void instanceThatPausesWithTheRowOfTheLockFailsNoOther() throws Exception {
+        try (Connection paused = DriverManager.getConnection("jdbc:flotilla:mem:pause");
+                Connection other = DriverManager.getConnection("jdbc:flotilla:mem:pause;LOCK_TIMEOUT=1")) {
+            LockService lock = LockServiceFactory.getInstance().getLockService(databaseOf(other));
+            lock.init();
+            paused.setAutoCommit(false);
+            String holdRow = "UPDATE databasechangeloglock SET lockedby = 'paused'";
+
+            paused.createStatement().execute(holdRow);
+            assertFalse(lock.acquireLock());
+            paused.rollback();
+            assertTrue(lock.acquireLock());
+
+            paused.createStatement().execute(holdRow);
+            SqlListener endOfPause = new SqlListener() {
+                private int attempts;
+
+                @Override
+                public void writeSqlWillRun(String sql) {
+                    if (++attempts == 3) {
+                        assertDoesNotThrow(() -> paused.rollback());
+                    }
+                }
+            };
+            Scope.child(endOfPause, lock::releaseLock);
+            assertEquals(0, lock.listLocks().length);
+        }
+    }
+
     private static Database databaseOf(Connection connection) throws DatabaseException {
         return DatabaseFactory.getInstance().findCorrectDatabaseImplementation(new JdbcConnection(connection));
     }
