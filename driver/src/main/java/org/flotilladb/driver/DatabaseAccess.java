@@ -11,8 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.Future;
+import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.CallerThread;
 import org.flotilladb.proto.netty.ClientSecurity;
@@ -24,6 +27,7 @@ import org.flotilladb.proto.netty.NettyThreads;
  */
 public final class DatabaseAccess {
     private static final int MAX_SETTING_CHARS = 4096;
+    private static final long MAX_CLOSE_MS = 5000;
 
     private DatabaseAccess() {}
 
@@ -205,5 +209,18 @@ public final class DatabaseAccess {
      */
     public static ClientSecurity security(String url, Properties properties) throws SQLException {
         return ConnectionSecurity.of(JdbcUrl.parse(url, properties));
+    }
+
+    /** Closing stores statistics and returns values of sequences. Neither is worth a long wait for a cluster that is gone. */
+    public static void closeInTime(List<SqlDatabase> databases) {
+        CancellableWait requests = new CancellableWait();
+        Future<?> limit = TimerThread.after(MAX_CLOSE_MS, () -> requests.breakOff("The database was closed"));
+        requests.enter();
+        try {
+            databases.forEach(SqlDatabase::close);
+        } finally {
+            requests.leave();
+            limit.cancel(false);
+        }
     }
 }

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -18,7 +17,6 @@ import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.driver.UrlSetting.Scope;
-import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.driver.cluster.KeysRefusedException;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
 import org.flotilladb.driver.jdbc.TimerThread;
@@ -45,7 +43,6 @@ import org.flotilladb.proto.CallerThread;
 final class OpenDatabases {
     static final String INIT_FEATURE = "INIT in a URL";
 
-    private static final long MAX_CLOSE_MS = 5000;
     private static final Map<String, Open> OPEN = new HashMap<>();
     private static final ProcessEnd PROCESS_END =
             new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll, OpenNodes::stopAll);
@@ -630,24 +627,11 @@ final class OpenDatabases {
                     database.close();
                     backups.storeChanges(() -> true);
                 } else {
-                    closeInTime(database);
+                    DatabaseAccess.closeInTime(List.of(database));
                 }
             } finally {
                 keySpace.close();
             }
-        }
-    }
-
-    /** Closing stores statistics and returns values of sequences. Neither is worth a long wait for a cluster that is gone. */
-    private static void closeInTime(SqlDatabase database) {
-        CancellableWait requests = new CancellableWait();
-        Future<?> limit = TimerThread.after(MAX_CLOSE_MS, () -> requests.breakOff("The database was closed"));
-        requests.enter();
-        try {
-            database.close();
-        } finally {
-            requests.leave();
-            limit.cancel(false);
         }
     }
 

@@ -129,6 +129,41 @@ class SessionsAtNodesTest {
         assertEquals("" + updates, value(session, "SELECT v FROM t"));
     }
 
+    /**
+     * Each database returns its unused identity values when it closes. Without a majority, that commit fails after 40
+     * seconds, and the last node has at least four databases.
+     */
+    @Test
+    @Tag("slow")
+    void lastNodeEndsWithoutWaitingForItsDatabases() throws SQLException {
+        start(3, limits -> limits);
+        for (int i = 0; i < 10; i++) {
+            Connection session = connect("d" + i, "NODE");
+            execute(session, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)");
+            execute(session, "INSERT INTO t (v) VALUES 1, 2, 3");
+        }
+        String busiest = value(
+                connections.get(0),
+                "SELECT NODE FROM FLOTILLA_STATUS() WHERE NAME = 'sessions' ORDER BY CAST(STATUS_VALUE AS INT) DESC");
+        for (Connection connection : connections) {
+            connection.close();
+        }
+        nodes.add(nodes.remove(addresses.indexOf(busiest)));
+
+        while (!nodes.isEmpty()) {
+            nodes.remove(0).close();
+        }
+
+        for (int i = 0; i < 3; i++) {
+            startNode(i, limits -> limits);
+        }
+        for (int i = 0; i < 10; i++) {
+            Connection session = connect("d" + i, "NODE");
+            execute(session, "INSERT INTO t (v) VALUES 4");
+            assertEquals("4", value(session, "SELECT COUNT(*) FROM t"));
+        }
+    }
+
     @Test
     void idleTransactionIsRolledBackWithItsReason() throws SQLException {
         start(1, limits -> limits.withIdleTransactionMs(100));
@@ -259,8 +294,12 @@ class SessionsAtNodesTest {
     }
 
     private Connection connect(String place) throws SQLException {
-        Connection connection =
-                DriverManager.getConnection("jdbc:flotilla://" + String.join(",", addresses) + "/main;SQL_AT=" + place);
+        return connect("main", place);
+    }
+
+    private Connection connect(String database, String place) throws SQLException {
+        Connection connection = DriverManager.getConnection(
+                "jdbc:flotilla://" + String.join(",", addresses) + "/" + database + ";SQL_AT=" + place);
         connections.add(connection);
         return connection;
     }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.flotilladb.base.TemporarySpace;
@@ -176,7 +177,7 @@ final class HostedDatabases implements AutoCloseable {
             ends = --hosted.users == 0 && open.get(key) != hosted;
         }
         if (ends) {
-            close(hosted);
+            close(List.of(hosted));
         }
     }
 
@@ -192,13 +193,16 @@ final class HostedDatabases implements AutoCloseable {
                             && System.nanoTime() - hosted.unusedSinceNs >= idleNs
                             && unused.add(hosted));
         }
-        unused.forEach(HostedDatabases::close);
+        close(unused);
     }
 
-    private static void close(Hosted hosted) {
-        SqlDatabase database = hosted.database;
-        if (database != null) {
-            database.close();
+    private static void close(List<Hosted> unused) {
+        List<SqlDatabase> databases = unused.stream()
+                .map(hosted -> hosted.database)
+                .filter(Objects::nonNull)
+                .toList();
+        if (!databases.isEmpty()) {
+            DatabaseAccess.closeInTime(databases);
         }
     }
 
