@@ -79,9 +79,10 @@ class PushdownTest {
                 "g, AVG(n), MAX(s) FROM big WHERE n > 5 GROUP BY g"
             })
     void aggregateNeedsFewerRequestsThanTheRowsWould(String query) throws SQLException {
-        // The rows alone would need 12 pages.
-        assertTrue(database.requests("SELECT " + query) <= 5);
         assertPlanHas(database.flotilla, "SELECT " + query, "(aggregated at the Stores)");
+        // The rows alone would need 12 pages.
+        long requests = database.requests("SELECT " + query);
+        assertTrue(requests <= 5, requests + " requests");
     }
 
     @ParameterizedTest

@@ -65,10 +65,12 @@ final class RemoteDatabase implements AutoCloseable {
     long requests(Work work) throws SQLException {
         long fewest = Long.MAX_VALUE;
         long overhead = Long.MAX_VALUE;
-        for (int run = 0; run < 10; run++) {
+        // The analysis of a table can outlast ten runs. It shows in the overhead, which is otherwise always the same.
+        for (int run = 0, quietRuns = 0; run < 200 && (run < 10 || quietRuns < 5); run++) {
             long first = counter("requests");
             long before = counter("requests");
             work.run();
+            quietRuns = before - first == overhead ? quietRuns + 1 : 0;
             overhead = Math.min(overhead, before - first);
             fewest = Math.min(fewest, counter("requests") - before);
         }
