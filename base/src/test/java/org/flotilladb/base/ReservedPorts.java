@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.condition.OS;
 
 /**
  * Reserves ports for the nodes of tests until this JVM ends. Safe for use by many threads.
@@ -31,7 +30,8 @@ public final class ReservedPorts {
             // BSD lets two sockets share a port only if one of them has the wildcard address.
             reservation.bind(new InetSocketAddress(0));
             int port = reservation.getLocalPort();
-            if (OS.WINDOWS.isCurrentOs()) {
+            // The stories of .ci/life run without JUnit, which has a class for this.
+            if (System.getProperty("os.name").startsWith("Windows")) {
                 reservation.close();
             }
             return RESERVATIONS.putIfAbsent(port, reservation) == null ? port : port();
