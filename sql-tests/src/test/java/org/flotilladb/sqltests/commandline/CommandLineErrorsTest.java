@@ -238,8 +238,9 @@ class CommandLineErrorsTest {
         int done;
         try (JavaProcess process = JavaProcess.start(folder, command, line -> {})) {
             assertNotEquals(0, process.waitFor(TIMEOUT_MS), process.toString());
-            assertEquals(1, process.errors().size(), process.toString());
-            String errorMessage = process.errors().get(0);
+            assertEquals(2, process.errors().size(), process.toString());
+            assertTrue(process.errors().get(0).endsWith(" is new."), process.toString());
+            String errorMessage = process.errors().get(1);
             System.out.println("a full disk\n  -> " + errorMessage);
             assertTrue(
                     errorMessage.toLowerCase(Locale.ROOT).matches(".*(disk is full|no space|space left).*"),
