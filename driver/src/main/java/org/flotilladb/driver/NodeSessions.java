@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
@@ -24,10 +25,13 @@ import org.h2.util.DateTimeUtils;
  */
 final class NodeSessions {
 
-    private static final Map<String, Shared> OPEN = new HashMap<>();
+    /** A key has several entries while connections are open whose login has ended. */
+    private static final List<Shared> OPEN = new ArrayList<>();
 
     private static final class Shared {
-        /** Guarded by the lock of the map. */
+        private final String key;
+
+        /** Guarded by the lock of the list. */
         private int users;
 
         /** Whether the nodes have refused the keys to this user. */
@@ -35,6 +39,10 @@ final class NodeSessions {
 
         /** Written under the lock of this object. */
         private volatile SessionCluster cluster;
+
+        Shared(String key) {
+            this.key = key;
+        }
     }
 
     private NodeSessions() {}
@@ -42,9 +50,12 @@ final class NodeSessions {
     /** Whether an open connection has found that these credentials permit no SQL in the client. */
     static boolean isOnlyWay(String key) {
         synchronized (OPEN) {
-            Shared shared = OPEN.get(key);
-            return shared != null && shared.isOnlyWay && !hasEnded(shared);
+            return entries(key).anyMatch(shared -> shared.isOnlyWay && !hasEnded(shared));
         }
+    }
+
+    private static Stream<Shared> entries(String key) {
+        return OPEN.stream().filter(shared -> shared.key.equals(key));
     }
 
     private static boolean hasEnded(Shared shared) {
@@ -53,14 +64,22 @@ final class NodeSessions {
 
     static Connection connect(String key, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         Shared shared;
+        SessionCluster former;
         synchronized (OPEN) {
-            shared = OPEN.compute(key, (same, known) -> known == null || hasEnded(known) ? new Shared() : known);
-            shared.users++;
+            shared = entries(key).filter(known -> !hasEnded(known)).findAny().orElseGet(() -> new Shared(key));
+            former = entries(key)
+                    .filter(NodeSessions::hasEnded)
+                    .findAny()
+                    .map(ended -> ended.cluster)
+                    .orElse(null);
+            if (shared.users++ == 0) {
+                OPEN.add(shared);
+            }
         }
         try {
-            return connect(shared, url, loginTimeoutSeconds, () -> release(key, shared));
+            return connect(shared, former, url, loginTimeoutSeconds);
         } catch (SQLException | RuntimeException e) {
-            release(key, shared);
+            release(shared);
             if (hasEnded(shared)) {
                 // The user was dropped after the other connections were opened, and may exist again.
                 return connect(key, url, loginTimeoutSeconds);
@@ -69,13 +88,14 @@ final class NodeSessions {
         }
     }
 
-    private static Connection connect(Shared shared, JdbcUrl url, int loginTimeoutSeconds, Runnable onClose)
+    private static Connection connect(Shared shared, SessionCluster former, JdbcUrl url, int loginTimeoutSeconds)
             throws SQLException {
         long timeoutMs = url.number(UrlSetting.OPERATION_TIMEOUT_MS);
         long firstTimeoutMs = ClusterNetwork.firstTimeoutMs(timeoutMs, loginTimeoutSeconds);
         synchronized (shared) {
             if (shared.cluster == null) {
-                shared.cluster = new SessionCluster(url.advertisedHosts(), ConnectionSecurity.of(url), firstTimeoutMs);
+                shared.cluster =
+                        new SessionCluster(url.advertisedHosts(), ConnectionSecurity.of(url), firstTimeoutMs, former);
             }
         }
         shared.isOnlyWay |= !url.settings().containsKey(UrlSetting.SQL_AT);
@@ -92,7 +112,7 @@ final class NodeSessions {
                 () -> {},
                 shared.cluster::health,
                 () -> false,
-                onClose);
+                () -> release(shared));
     }
 
     private static OpenSession login(JdbcUrl url) throws SQLException {
@@ -115,12 +135,12 @@ final class NodeSessions {
         return login.build();
     }
 
-    private static void release(String key, Shared shared) {
+    private static void release(Shared shared) {
         synchronized (OPEN) {
             if (--shared.users > 0) {
                 return;
             }
-            OPEN.remove(key, shared);
+            OPEN.remove(shared);
         }
         if (shared.cluster != null) {
             shared.cluster.close();

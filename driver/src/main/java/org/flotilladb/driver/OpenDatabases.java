@@ -35,6 +35,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.CallerThread;
+import org.flotilladb.region.client.lock.LockGuards;
 
 /**
  * The open databases of this process. Connections with the same URL share a database. It closes with its last
@@ -82,6 +83,9 @@ final class OpenDatabases {
 
         /** What the last URL with such settings has said about backups, or null. */
         private RestoreSource source;
+
+        /** Those of a closed key space whose connections may still be open, until the next key space has them; or null. */
+        private LockGuards formerGuards;
 
         private long closeDelaySeconds;
         /** Whether the database closes with its last connection whatever its delay, because the driver was deregistered. */
@@ -225,6 +229,11 @@ final class OpenDatabases {
                 open.sessions.incrementAndGet();
                 hasSession = true;
                 keySpace = open.keySpace;
+                // Only now, because the first login of a new database commits.
+                if (open.formerGuards != null && keySpace instanceof RegionKeySpace regions) {
+                    regions.client().inherit(open.formerGuards);
+                    open.formerGuards = null;
+                }
                 followCatalog(open);
                 // These settings apply only after a successful login.
                 if (url.settings().containsKey(UrlSetting.DB_CLOSE_DELAY)) {
@@ -617,6 +626,9 @@ final class OpenDatabases {
     private static void close(Open open) {
         SqlDatabase database = open.database;
         KeySpace keySpace = open.keySpace;
+        if (open.formerGuards == null && keySpace instanceof RegionKeySpace regions) {
+            open.formerGuards = regions.client().guards();
+        }
         open.keySpace = null;
         open.database = null;
         open.hideMetrics.run();

@@ -30,6 +30,9 @@ public interface MovableSession extends SqlSession {
     /** The argument for {@link SqlDatabase#resume}. A client must not be able to forge it, because it names the user. */
     byte[] login();
 
+    /** The number of the database. A restore, or a new database with the same name, has another one. */
+    long database();
+
     /**
      * Rolls back the transaction under a statement that does not end, and lets the session begin no other. A commit that has begun
      * continues. Any thread.

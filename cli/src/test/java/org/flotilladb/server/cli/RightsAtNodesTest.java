@@ -44,6 +44,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the users of a cluster with certificates can do, with the driver and with any request of the protocol. */
 @Timeout(300)
@@ -140,6 +142,37 @@ class RightsAtNodesTest {
             run("main", "sa", "DROP USER deputy");
             assertEquals(Set.of(), accepted(deputy));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CLIENT", "NODE"})
+    void lockInDroppedDatabaseStopsWorkInNewOne(String place) throws Exception {
+        String database = "jobs;SQL_AT=" + place;
+        String table = "CREATE TABLE mutex (id INT PRIMARY KEY) AS VALUES 1";
+        run(database, "sa", table);
+        try (Connection locking = DriverManager.getConnection(url(database), "sa", "sa")) {
+            locking.setAutoCommit(false);
+            locking.createStatement().execute("SELECT * FROM mutex FOR UPDATE");
+            run("main", "sa", "CALL FLOTILLA_DROP_DATABASE('jobs')");
+            assertEquals("error 40001", run(database, "sa", table));
+        }
+        assertEquals("count 0", run(database, "sa", table));
+        run("main", "sa", "CALL FLOTILLA_DROP_DATABASE('jobs')");
+    }
+
+    @Test
+    void lockOfEndedLoginStopsWorkOfNextOne() throws Exception {
+        String create = "CREATE USER keeper PASSWORD 'keeper' ADMIN";
+        String database = "main;SQL_AT=NODE";
+        run("main", "sa", create, "CREATE TABLE mutex (id INT PRIMARY KEY) AS VALUES 1");
+        try (Connection locking = DriverManager.getConnection(url(database), "keeper", "keeper")) {
+            locking.setAutoCommit(false);
+            locking.createStatement().execute("SELECT * FROM mutex FOR UPDATE");
+            run("main", "sa", "DROP USER keeper", create);
+            assertEquals("error 40001", run(database, "keeper", "INSERT INTO mutex VALUES 2"));
+        }
+        assertEquals("count 1", run(database, "keeper", "INSERT INTO mutex VALUES 2"));
+        run("main", "sa", "DROP USER keeper");
     }
 
     @Test

@@ -572,6 +572,13 @@ final class RegionKeyTransaction implements StatementTransaction {
     }
 
     @Override
+    public Runnable rollbackUnnoticed() {
+        Runnable notice = transaction.endsUnnoticed();
+        rollback();
+        return notice;
+    }
+
+    @Override
     public void rollback() {
         try {
             transaction.rollback();

@@ -22,6 +22,7 @@ import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.NodeStatusResponse;
+import org.flotilladb.proto.OpenedSession;
 import org.flotilladb.proto.SessionAction;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.StatementShape;
@@ -79,10 +80,16 @@ public final class SessionCluster implements AutoCloseable {
 
     private volatile boolean isClosed;
 
-    public SessionCluster(List<String> hosts, ClientSecurity security, long timeoutMs) throws SQLException {
+    /** The number of the database in which the last session was opened, or 0. Guarded by this. */
+    private long database;
+
+    /** @param former had the same URL and credentials until its login ended, and may still have sessions */
+    public SessionCluster(List<String> hosts, ClientSecurity security, long timeoutMs, @Nullable SessionCluster former)
+            throws SQLException {
         this.network = ClusterNetwork.open(security);
         this.hosts = hosts;
-        this.guards = new LockGuards(new SystemClock(), network.scheduler(), FailPoints.OFF);
+        this.guards =
+                former != null ? former.guards : new LockGuards(new SystemClock(), network.scheduler(), FailPoints.OFF);
         this.preferred = hosts.get(0);
         try {
             network.checkHosts(hosts, timeoutMs);
@@ -90,6 +97,7 @@ public final class SessionCluster implements AutoCloseable {
             network.close();
             throw e;
         }
+        guards.passTo(network.scheduler());
         ping();
     }
 
@@ -144,7 +152,9 @@ public final class SessionCluster implements AutoCloseable {
         return all.stream().sorted(Comparator.comparing(ranks::get)).toList();
     }
 
-    void opened(String address, List<String> allNodes) {
+    void opened(String address, OpenedSession session) {
+        noteDatabase(session.getDatabase());
+        List<String> allNodes = session.getNodesList();
         preferred = address;
         members = allNodes;
         nodes.entrySet()
@@ -152,6 +162,14 @@ public final class SessionCluster implements AutoCloseable {
                         && !hosts.contains(each.getKey())
                         && !allNodes.contains(each.getKey())
                         && !address.equals(each.getKey()));
+    }
+
+    /** After a restore or a drop, the name belongs to another database. Locks in the former one do not protect work in it. */
+    private synchronized void noteDatabase(long number) {
+        if (number != 0 && database != 0 && number != database) {
+            guards.loseAll();
+        }
+        database = number == 0 ? database : number;
     }
 
     /** Whether the last response of a node says that it opens sessions. */

@@ -53,6 +53,7 @@ final class SessionGuard {
         if (guard == null && startTs != 0) {
             guard = application.add(
                     startTs,
+                    begunAt,
                     () -> copy.apply(startTs)
                             .thenApply(reply -> reply.failure() == null
                                     && !reply.response().getSessionResponse().hasGone()));

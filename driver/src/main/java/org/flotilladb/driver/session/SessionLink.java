@@ -537,7 +537,7 @@ final class SessionLink {
         marker = ByteString.EMPTY;
         ticket = ByteString.EMPTY;
         learn(response, next);
-        cluster.opened(address, opened.getNodesList());
+        cluster.opened(address, opened);
         return reply;
     }
 

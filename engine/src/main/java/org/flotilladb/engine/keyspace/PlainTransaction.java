@@ -77,6 +77,12 @@ public abstract class PlainTransaction implements StatementTransaction {
     public void joinApplication() {}
 
     @Override
+    public Runnable rollbackUnnoticed() {
+        rollback();
+        return () -> {};
+    }
+
+    @Override
     public LockedValue lockIfPresent(byte[] key, long waitMs) {
         return null;
     }

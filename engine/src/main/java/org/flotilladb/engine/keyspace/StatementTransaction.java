@@ -114,6 +114,12 @@ public interface StatementTransaction extends KeyTransaction {
     /** Marks a transaction of the application in this process, before its commit and its first lock of FOR UPDATE. */
     void joinApplication();
 
+    /**
+     * Rolls back while the application believes that it still has the locks of FOR UPDATE. Its other commits fail until the result
+     * runs. Any thread.
+     */
+    Runnable rollbackUnnoticed();
+
     /** @param isNewer whether the value may be newer than those that the statement reads */
     record LockedValue(byte[] value, boolean isNewer) {}
 

@@ -144,11 +144,12 @@ public final class Transaction {
 
     /**
      * Lets the commit depend on the locks of FOR UPDATE that these guards have, and makes this transaction one of them with its
-     * own such locks. Called before the first statement. The locks of a database with one Store cannot be lost.
+     * own such locks. Called before the first statement. The locks of a database with one Store cannot be lost, but its process
+     * may have lost some as a guest of the directory.
      */
     public void join(LockGuards process) {
         LocalNode local = client.regionClient().environment().local();
-        if (guard == null && (local == null || LocalNode.isReached(local.address()))) {
+        if (guard == null && (local == null || LocalNode.isReached(local.address()) || !process.isIdle())) {
             guard = new TransactionGuard(process, client.regionClient(), locks);
         }
     }
@@ -675,6 +676,14 @@ public final class Transaction {
                 late == null ? null : late.request(null),
                 locks.owner(),
                 guards);
+    }
+
+    /**
+     * Called before a rollback while the application believes that the transaction goes on. If it is a guard, the other commits of
+     * the application fail until the result runs.
+     */
+    public Runnable endsUnnoticed() {
+        return guard == null ? () -> {} : guard.endsUnnoticed();
     }
 
     /** Ends the transaction without a commit. */

@@ -28,7 +28,7 @@ public final class TransactionClient {
     private final LockResolver resolver;
     private final LockHeartbeater keeper;
     private final OpenTransactions open;
-    private final LockGuards guards;
+    private volatile LockGuards guards;
     private final TransactionMemory memory = new TransactionMemory();
     private final CommitCounters commits;
     private final VersionHistory history = new VersionHistory(this);
@@ -59,6 +59,12 @@ public final class TransactionClient {
     /** The guards of the application in this process. */
     public LockGuards guards() {
         return guards;
+    }
+
+    /** Takes the guards of the client that this one replaces. Called before the application begins a transaction here. */
+    public void inherit(LockGuards former) {
+        former.passTo(environment().scheduler());
+        guards = former;
     }
 
     /** The guards of another application, or of one of its sessions. */

@@ -37,6 +37,8 @@ final class TransactionGuard implements LockGuards.GuardLocks {
     /** Null before the first lock of FOR UPDATE. */
     private volatile LockGuards.Guard own;
 
+    private volatile boolean isEndUnnoticed;
+
     /** Null unless other nodes run sessions of the same application. The caller's thread only. */
     private Supplier<CompletableFuture<List<Long>>> remote;
 
@@ -54,7 +56,7 @@ final class TransactionGuard implements LockGuards.GuardLocks {
             lockCount++;
         }
         if (own == null) {
-            own = process.add(startTs, this);
+            own = process.add(startTs, begunAt, this);
         }
         own.locked(thread);
     }
@@ -116,10 +118,25 @@ final class TransactionGuard implements LockGuards.GuardLocks {
                                 : Stream.concat(ours.stream(), others.stream()).toList());
     }
 
+    /** Called before a rollback that the application has not asked for. The guard then stays open and lost, until the result runs. */
+    Runnable endsUnnoticed() {
+        isEndUnnoticed = true;
+        return () -> {
+            if (own != null) {
+                own.close(false);
+            }
+        };
+    }
+
     /** Called after the outcome. A commit has named its own guard, so only a rollback must ask whether the locks had lasted. */
     void close(boolean isCommitted) {
         LockGuards.Guard guard = own;
         if (guard == null) {
+            return;
+        }
+        if (isEndUnnoticed && !isCommitted) {
+            guard.lose();
+            locks.abandon();
             return;
         }
         if (!guard.end() || isCommitted || locks.isAbandoned()) {

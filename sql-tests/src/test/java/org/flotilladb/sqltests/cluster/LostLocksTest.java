@@ -15,6 +15,10 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.driver.DatabaseRestores;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.VerifiedBackup;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.sqltests.processes.JavaProcess;
@@ -25,8 +29,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** What an application sees when the process with a lock of FOR UPDATE pauses or ends, or loses the node of its session. */
+/** What an application sees when the process with a lock of FOR UPDATE pauses or ends, or loses the node of its session or its database. */
 @Tag("process")
 @EnabledOnOs(OS.LINUX)
 @Timeout(180)
@@ -108,6 +114,35 @@ class LostLocksTest {
         assertEquals("2", value(rival, "SELECT LISTAGG(n) FROM work"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"CLIENT, rollback", "CLIENT, close", "NODE, commit", "NODE, close"})
+    void lockInReplacedDatabaseStopsWorkInRestoredOne(String place, String end) throws Exception {
+        Connection administrator = start();
+        Path backup = folder.resolve("backups");
+        assertEquals("ok", outcome(administrator, "BACKUP TO '" + backup + "'"));
+        Connection locking = connect(place);
+        locking.setAutoCommit(false);
+        assertEquals("ok", outcome(locking, LOCK));
+
+        for (int restores = 0; restores < 2; restores++) {
+            replaceWith(backup);
+            assertEquals("40001", outcome(connect(place), WORK));
+        }
+        Connection working = connect(place);
+        Connection begun = connect(place);
+        assertEquals("0", value(working, "SELECT LISTAGG(n) FROM work"));
+        assertEquals("ok", outcome(begun, "BEGIN; INSERT INTO work VALUES (7)"));
+        if (end.equals("close")) {
+            locking.close();
+        } else {
+            outcome(locking, end);
+        }
+        assertEquals("40001", outcome(begun, "COMMIT"));
+        assertEquals("ok", outcome(begun, "BEGIN; " + LOCK));
+        assertEquals("ok", outcome(working, WORK));
+        assertEquals("1", value(working, "SELECT LISTAGG(n) FROM work"));
+    }
+
     private Connection start() throws SQLException {
         node = ServerNode.start(NodeOptions.of(folder.resolve("node"), address), problem -> {}, notice -> {});
         Connection rival = connect("CLIENT");
@@ -117,6 +152,13 @@ class LostLocksTest {
                         rival,
                         "CREATE TABLE mutex (id INT PRIMARY KEY) AS VALUES 1; CREATE TABLE work (n INT) AS VALUES 0"));
         return rival;
+    }
+
+    private void replaceWith(Path backup) throws SQLException {
+        BackupListener silent = (phase, doneKeys, totalKeys, doneBytes) -> {};
+        try (VerifiedBackup verified = StoredBackups.verify(backup.toString(), null, silent)) {
+            DatabaseRestores.replace(verified, url("CLIENT"), null, 1, silent);
+        }
     }
 
     private String url(String place) {

@@ -128,6 +128,31 @@ class AutoServerTest {
     }
 
     @Test
+    void lockOfAGuestStopsItsWorkAfterItHasOpenedTheDirectoryItself() throws Exception {
+        try (JavaProcess first = start("shell", url())) {
+            run(first, TABLE + "; INSERT INTO boat (name) VALUES 'a'");
+            try (Connection locking = connect();
+                    Connection working = connect()) {
+                locking.setAutoCommit(false);
+                assertEquals("a", value(locking, "SELECT name FROM boat FOR UPDATE"));
+                first.kill();
+                assertThrows(SQLException.class, () -> boats(working));
+                try (Connection next = connect()) {
+                    Statement sql = next.createStatement();
+                    String work = "UPDATE boat SET name = name || 'b'";
+                    assertEquals(
+                            "40001",
+                            assertThrows(SQLException.class, () -> sql.execute(work))
+                                    .getSQLState());
+                    assertThrows(SQLException.class, locking::commit);
+                    sql.execute(work);
+                    assertEquals("ab", value(next, "SELECT name FROM boat FOR UPDATE"));
+                }
+            }
+        }
+    }
+
+    @Test
     @Tag("slow")
     void processesThatStartAtOnceShareOneNewDatabase() throws Exception {
         try (JavaProcess one = start("shell", url());

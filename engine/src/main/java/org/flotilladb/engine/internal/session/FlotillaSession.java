@@ -425,6 +425,11 @@ public final class FlotillaSession implements MovableSession {
     }
 
     @Override
+    public long database() {
+        return database.id();
+    }
+
+    @Override
     public void abandon() {
         activity.abandon();
     }

@@ -389,6 +389,8 @@ final class MirrorConnection {
 
     void close() {
         leave(mirror, h2, session);
+        // A closed mirror has forgotten the session.
+        state.abandon();
         earlier.close();
     }
 }

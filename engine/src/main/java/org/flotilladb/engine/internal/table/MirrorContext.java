@@ -229,7 +229,7 @@ public abstract class MirrorContext implements SessionMirror {
     /** Rolls back the transactions of all sessions. */
     public void abandonSessions() {
         states.forEach((session, state) -> {
-            state.abandon();
+            state.abandonUnnoticed();
             state.locks().releaseTables(session);
         });
         states.clear();

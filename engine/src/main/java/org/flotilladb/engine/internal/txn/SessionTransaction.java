@@ -122,6 +122,9 @@ public abstract class SessionTransaction {
     /** The transaction in which the statement has deferred its timestamp, also after its end. */
     private @Nullable StatementTransaction deferred;
 
+    /** The result of {@link StatementTransaction#rollbackUnnoticed}, until it runs. Guarded by this. */
+    private @Nullable Runnable notice;
+
     protected SessionTransaction(MirrorVersion catalogVersion, SavepointPositions marks, TableNumbers tableNumbers) {
         this.catalogVersion = catalogVersion;
         this.marks = marks;
@@ -735,8 +738,22 @@ public abstract class SessionTransaction {
         }
     }
 
-    /** Rolls back the transaction without H2, for example because the mirror is closed. Can be called by any thread. */
-    public void abandon() {
+    /** Rolls back the transaction because the mirror closes. The application learns of it with {@link #abandon}. Any thread. */
+    public synchronized void abandonUnnoticed() {
+        StatementTransaction open = keys;
+        enter(Phase.NONE);
+        if (open != null) {
+            notice = open.rollbackUnnoticed();
+            reportEnd(open);
+        }
+    }
+
+    /** Rolls back the transaction without H2, for example because the mirror is closed. */
+    public synchronized void abandon() {
+        if (notice != null) {
+            notice.run();
+            notice = null;
+        }
         StatementTransaction open = keys;
         enter(Phase.NONE);
         if (open != null) {

@@ -138,7 +138,7 @@ public final class LockGuards {
     }
 
     private final Clock clock;
-    private final Scheduler scheduler;
+    private Scheduler scheduler;
     private final FailPoints failPoints;
     private final TreeMap<Long, Guard> open = new TreeMap<>();
 
@@ -147,6 +147,9 @@ public final class LockGuards {
 
     /** The transactions that have begun before this moment relied on a lock that was lost. */
     private long lostUntil;
+
+    /** The transactions that have begun before this moment lock their rows in vain: see {@link #loseAll}. */
+    private long voidUntil;
 
     /** Spares most commits the monitor. */
     private volatile boolean isIdle = true;
@@ -164,9 +167,32 @@ public final class LockGuards {
         return moment;
     }
 
-    /** Adds a guard. {@link Guard#close} must follow. */
-    public synchronized Guard add(long startTs, GuardLocks locks) {
+    /** Whether no guard is open, and none was ever lost. */
+    public boolean isIdle() {
+        return isIdle;
+    }
+
+    /** Notes that the locks of all transactions so far exclude nobody, for example because a restore has replaced their database. */
+    public synchronized void loseAll() {
+        voidUntil = ++moment;
+        open.values().forEach(Guard::lose);
+    }
+
+    /** Called when the application continues with another client, which has this scheduler. The former one keeps no lock alive. */
+    public synchronized void passTo(Scheduler next) {
+        scheduler = next;
+        hasTimer = false;
+        loseAll();
+    }
+
+    /**
+     * Adds a guard. {@link Guard#close} must follow.
+     *
+     * @param begunAt the {@link #moment} at which its transaction has begun
+     */
+    public synchronized Guard add(long startTs, long begunAt, GuardLocks locks) {
         Guard guard = new Guard(startTs, locks);
+        guard.isLost = begunAt < voidUntil;
         open.put(startTs, guard);
         isIdle = false;
         startTimer();

@@ -111,6 +111,7 @@ final class SessionOperations implements MarkerGate.Announcements {
                 .setBetterNode(better == null ? "" : better)
                 .setOpened(OpenedSession.newBuilder()
                         .setLogin(admitted.tokens().sealLogin(session.login()))
+                        .setDatabase(session.database())
                         .setCatalog(statements.catalog())
                         .setNamesToUpper(names.databaseToUpper)
                         .setNamesToLower(names.databaseToLower)
