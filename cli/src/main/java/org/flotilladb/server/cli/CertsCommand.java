@@ -30,7 +30,8 @@ import picocli.CommandLine.Spec;
             "  flotilla certs certs db1.example.com,10.0.0.1 db2.example.com,10.0.0.2 db3.example.com,10.0.0.3",
             "A certificate for the applications of another user:",
             "  flotilla certs certs --user REPORTS",
-            "Existing files are kept. With --renew, the certificates that the command line names are replaced."
+            "Existing files are kept. --renew replaces those of each HOST and of the user, which is SA without --user.",
+            "Give a node all its names and addresses again, because the new certificate has only these."
         })
 final class CertsCommand implements Callable<Integer> {
     private static final int MAX_DAYS = 3650;
@@ -88,6 +89,12 @@ final class CertsCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         for (ClusterCertificates.Result result : results) {
             CertificateRequest request = result.request();
+            if (result.created() && result.existed()) {
+                out.println("Renewed " + result.directory()
+                        + (request.isNode() ? " for " + String.join(",", request.hosts()) : "") + ", valid until "
+                        + date(result.validUntil()) + ". Copy its files over the old ones, which needs no restart.");
+                continue;
+            }
             out.println((result.created() ? "Created " : "Kept ") + result.directory() + ", valid until "
                     + date(result.validUntil()) + ". Copy it to "
                     + (request.isNode()

@@ -35,6 +35,20 @@ class CertsCommandTest {
     }
 
     @Test
+    void renewalSaysWhatItHasReplacedAndForWhichNames() {
+        CapturedMain.run("certs", folder.toString(), "db1,10.0.0.1");
+        List<String> lines = CapturedMain.run("certs", folder.toString(), "db1,10.0.0.2", "db2", "--renew")
+                .out()
+                .lines()
+                .toList();
+        assertTrue(
+                lines.get(0).startsWith("Renewed " + folder.resolve("db1") + " for db1,10.0.0.2,"), lines::toString);
+        assertTrue(lines.get(0).endsWith("needs no restart."), lines::toString);
+        assertTrue(lines.get(1).startsWith("Created " + folder.resolve("db2")), lines::toString);
+        assertTrue(lines.get(2).startsWith("Renewed " + folder.resolve("client-SA")), lines::toString);
+    }
+
+    @Test
     void directoryHasTheFirstNameAsItWasWritten() {
         CapturedMain run = CapturedMain.run("certs", folder.toString(), "[2001:DB8::1],db1", "10.0.0.5", "DB2.");
         assertEquals(0, run.code(), run.err());

@@ -96,7 +96,7 @@ public final class ReadinessCheck {
                 stores.values().stream().filter(StoreLine::placement).toList();
         for (StoreLine member : members) {
             if (isLost(member.id())) {
-                return "the Placement Driver lacks its member on " + name(member.id());
+                return name(member.id()) + " is silent or ending, so the cluster cannot spare another node";
             }
         }
         int wanted = usableStores() < 3 ? 1 : 3;

@@ -34,9 +34,11 @@ public final class ClusterCertificates {
     /**
      * A directory for one machine.
      *
-     * @param created whether this command made its certificate; otherwise the certificate existed
+     * @param created whether this command made its certificate
+     * @param existed whether it had one before
      */
-    public record Result(CertificateRequest request, Path directory, boolean created, Instant validUntil) {}
+    public record Result(
+            CertificateRequest request, Path directory, boolean created, boolean existed, Instant validUntil) {}
 
     /**
      * Creates the missing certificates, and the certificate authority if it is missing. Issues
@@ -63,13 +65,15 @@ public final class ClusterCertificates {
     private Result create(CertificateRequest request, CertificateAuthority authority, int days, boolean renew)
             throws IOException, GeneralSecurityException {
         Path directory = root.resolve(request.directory());
+        boolean existed = Files.exists(certificateFile(request));
         PemFiles.createDirectory(directory);
         KeyPair keys = CertificateAuthority.generateKeys(random);
         X509Certificate certificate = authority.issue(request, keys.getPublic(), days);
         PemFiles.write(directory.resolve(CertificateAuthority.CERTIFICATE_FILE), authority.certificate(), true);
         PemFiles.write(keyFile(request), keys.getPrivate(), renew);
         PemFiles.write(certificateFile(request), certificate, renew);
-        return new Result(request, directory, true, certificate.getNotAfter().toInstant());
+        return new Result(
+                request, directory, true, existed, certificate.getNotAfter().toInstant());
     }
 
     /** Returns null if there is no certificate yet. */
@@ -95,7 +99,7 @@ public final class ClusterCertificates {
         } else if (!hosts(certificate).equals(Set.copyOf(request.hosts()))) {
             throw unsuitable(file + " has other names or addresses");
         }
-        return new Result(request, file.getParent(), false, end);
+        return new Result(request, file.getParent(), false, true, end);
     }
 
     private static Set<String> hosts(X509Certificate certificate) throws GeneralSecurityException {
