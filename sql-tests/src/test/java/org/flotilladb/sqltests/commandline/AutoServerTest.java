@@ -170,6 +170,7 @@ class AutoServerTest {
 
     @Test
     @Tag("slow")
+    @EnabledOnOs(OS.LINUX)
     void guestListensAcrossASplitAndAPauseOfTheFirstProcess() throws Exception {
         try (JavaProcess first = start("shell", url())) {
             run(first, TABLE + "; INSERT INTO boat (name) VALUES 'a'");
