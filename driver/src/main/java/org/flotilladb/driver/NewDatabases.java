@@ -51,6 +51,23 @@ public final class NewDatabases {
         }
     }
 
+    /** An application with a node needs no login, so its own credentials become those of the administrator. */
+    static void warnOfUnusedPassword(JdbcUrl url, String name, List<String> names) {
+        String password = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
+        String user = ConnectionSecurity.user(url);
+        boolean createsMain =
+                url.kind() == JdbcUrl.Kind.NODE && name.equals(DatabaseUsers.MAIN) && !names.contains(name);
+        if (createsMain
+                && password != null
+                && !(user.equals(DatabaseUsers.INITIAL_ADMIN) && password.equals(url.text(UrlSetting.PASSWORD)))) {
+            LOG.warn(
+                    "{} is ignored: this application creates the database main, so its user '{}' becomes the administrator, with"
+                            + " the password of its connection.",
+                    DatabaseUsers.PASSWORD_VARIABLE,
+                    user);
+        }
+    }
+
     /**
      * Returns a warning that lists older databases, or null: the user may have wanted one of these instead of a new database, or may have
      * renamed the directory.

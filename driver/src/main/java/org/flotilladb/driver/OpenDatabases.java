@@ -437,6 +437,7 @@ final class OpenDatabases {
             if (url.kind() == JdbcUrl.Kind.NODE) {
                 OpenNodes.checkDefaultName(url, names);
             }
+            NewDatabases.warnOfUnusedPassword(url, name, names);
             open.source = DatabaseRestores.source(url.settings());
             openingWarning = open.source != null
                     ? DatabaseRestores.start(url, open.source, keySpace, name)

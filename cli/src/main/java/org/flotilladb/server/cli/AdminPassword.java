@@ -13,8 +13,6 @@ import org.flotilladb.server.cli.common.UsageException;
  * read.
  */
 final class AdminPassword {
-    private static final String VARIABLE = "FLOTILLA_ADMIN_PASSWORD";
-
     private AdminPassword() {}
 
     /**
@@ -26,7 +24,7 @@ final class AdminPassword {
         if (file != null) {
             return read(file);
         }
-        String given = System.getenv(VARIABLE);
+        String given = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
         Console console = System.console();
         if (given != null || console == null || !isNew) {
             return given;

@@ -24,6 +24,7 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.server.node.session.SessionLimits;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -337,6 +338,10 @@ final class ServerCommand implements Callable<Integer> {
     private NodeSecurity security() {
         if (certificates == null && adminPasswordFile != null) {
             throw new UsageException("--admin-password-file needs --certs: without certificates there is no login");
+        }
+        if (certificates == null && System.getenv(DatabaseUsers.PASSWORD_VARIABLE) != null) {
+            LoggerFactory.getLogger(ServerCommand.class)
+                    .warn("{} is ignored: without --certs the node has no login", DatabaseUsers.PASSWORD_VARIABLE);
         }
         boolean isNew = join.isEmpty() && !Files.exists(data);
         String password = certificates == null ? null : AdminPassword.find(adminPasswordFile, isNew);

@@ -27,6 +27,9 @@ public final class DatabaseUsers {
     /** The user that creates {@link #MAIN} in a cluster with certificates. */
     public static final String INITIAL_ADMIN = "SA";
 
+    /** The environment variable with the first password of {@link #INITIAL_ADMIN}. */
+    public static final String PASSWORD_VARIABLE = "FLOTILLA_ADMIN_PASSWORD";
+
     private static final long LOCK_TIMEOUT_MS = 2000;
     private static final int SECRET_BYTES = 32;
 

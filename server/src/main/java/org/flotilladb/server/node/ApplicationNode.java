@@ -15,6 +15,7 @@ import org.flotilladb.driver.NodeConfig;
 import org.flotilladb.driver.UrlSetting;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.region.client.TransactionClient;
@@ -73,7 +74,7 @@ final class ApplicationNode implements EmbeddedNode {
                 .withSecurity(NodeSecurity.of(
                         certificates.isEmpty() ? null : Path.of(certificates),
                         config.flag(UrlSetting.INSECURE),
-                        System.getenv("FLOTILLA_ADMIN_PASSWORD")));
+                        System.getenv(DatabaseUsers.PASSWORD_VARIABLE)));
         NodeLimits limits = NodeLimits.ofApplication(
                 config.number(UrlSetting.MAX_MEMORY_BYTES),
                 config.number(UrlSetting.ROW_CACHE_BYTES),
