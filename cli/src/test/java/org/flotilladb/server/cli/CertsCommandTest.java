@@ -41,8 +41,7 @@ class CertsCommandTest {
                 .out()
                 .lines()
                 .toList();
-        assertTrue(
-                lines.get(0).startsWith("Renewed " + folder.resolve("db1") + " for db1,10.0.0.2,"), lines::toString);
+        assertTrue(lines.get(0).startsWith("Renewed " + folder.resolve("db1") + " for db1,10.0.0.2,"), lines::toString);
         assertTrue(lines.get(0).endsWith("needs no restart."), lines::toString);
         assertTrue(lines.get(1).startsWith("Created " + folder.resolve("db2")), lines::toString);
         assertTrue(lines.get(2).startsWith("Renewed " + folder.resolve("client-SA")), lines::toString);

@@ -146,7 +146,13 @@ class AutoServerTest {
                                     .getSQLState());
                     assertThrows(SQLException.class, locking::commit);
                     sql.execute(work);
-                    assertEquals("ab", value(next, "SELECT name FROM boat FOR UPDATE"));
+                    try (Connection again = connect()) {
+                        again.setAutoCommit(false);
+                        assertEquals("1", value(again, "SELECT * FROM boat FOR UPDATE"));
+                        sql.execute("INSERT INTO boat (name) VALUES 'c'");
+                        again.commit();
+                    }
+                    assertEquals("ab,c", value(next, "SELECT LISTAGG(name) WITHIN GROUP (ORDER BY name) FROM boat"));
                 }
             }
         }
