@@ -172,7 +172,7 @@ public final class LockGuards {
         return isIdle;
     }
 
-    /** Notes that the locks of all transactions so far exclude nobody, for example because a restore has replaced their database. */
+    /** Notes that the locks of all transactions so far block no other one, for example because a restore has replaced their database. */
     public synchronized void loseAll() {
         voidUntil = ++moment;
         open.values().forEach(Guard::lose);
