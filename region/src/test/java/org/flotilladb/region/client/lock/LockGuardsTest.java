@@ -1,0 +1,102 @@
+package org.flotilladb.region.client.lock;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.Clock;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.Scheduler;
+import org.junit.jupiter.api.Test;
+
+/** The guards of an application that continues with another client, as after a restore. */
+class LockGuardsTest {
+    private final Timers former = new Timers();
+    private final Timers next = new Timers();
+    private long nowNs;
+    private int copies;
+
+    private final Clock clock = new Clock() {
+        @Override
+        public long nanoTime() {
+            return nowNs;
+        }
+
+        @Override
+        public long wallMs() {
+            return 0;
+        }
+    };
+
+    private final LockGuards guards = new LockGuards(clock, former, FailPoints.OFF);
+
+    @Test
+    void lockThatFormerClientGrantsLateStopsCommitsUntilItsTransactionEnds() {
+        long beforeExchange = guards.moment();
+        guards.passTo(next);
+        LockGuards.Guard late = lock(7, beforeExchange);
+
+        long duringLock = guards.moment();
+        assertLost(duringLock);
+        late.close(true);
+        assertLost(duringLock);
+        assertEquals(List.of(), commit(guards.moment()));
+    }
+
+    @Test
+    void lockOfTransactionThatBeganWithNextClientProtectsCommits() {
+        guards.passTo(next);
+        lock(7, guards.moment());
+
+        assertEquals(List.of(7L), commit(guards.moment()));
+    }
+
+    @Test
+    void nextClientCopiesOldLocksAlthoughTimerOfFormerOneNeverFires() {
+        lock(7, guards.moment()).close(true);
+        guards.passTo(next);
+        lock(8, guards.moment());
+
+        nowNs += 1_000_000_000L;
+        next.tasks.remove().run();
+        assertEquals(1, copies);
+    }
+
+    private LockGuards.Guard lock(long startTs, long begunAt) {
+        LockGuards.Guard guard = guards.add(startTs, begunAt, () -> {
+            copies++;
+            return CompletableFuture.completedFuture(true);
+        });
+        guard.locked(Thread.currentThread());
+        return guard;
+    }
+
+    private List<Long> commit(long begunAt) {
+        return guards.forCommit(begunAt, null, Thread.currentThread()).join();
+    }
+
+    private void assertLost(long begunAt) {
+        CompletionException failure = assertThrows(CompletionException.class, () -> commit(begunAt));
+        assertEquals(FailureKind.LOCK_LOST, ClientException.of(failure).kind());
+    }
+
+    private static final class Timers implements Scheduler {
+        private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+
+        @Override
+        public void execute(Runnable task) {
+            tasks.add(task);
+        }
+
+        @Override
+        public Cancellable schedule(long delayNs, Runnable task) {
+            tasks.add(task);
+            return () -> tasks.remove(task);
+        }
+    }
+}
