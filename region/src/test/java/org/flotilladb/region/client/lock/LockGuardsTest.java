@@ -3,37 +3,25 @@ package org.flotilladb.region.client.lock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.runtime.Scheduler;
+import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.simulated.EventHash;
+import org.flotilladb.region.simulated.SimNode;
+import org.flotilladb.region.simulated.SimTime;
 import org.junit.jupiter.api.Test;
 
 /** The guards of an application that continues with another client, as after a restore. */
 class LockGuardsTest {
-    private final Timers former = new Timers();
-    private final Timers next = new Timers();
-    private long nowNs;
+    private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
+    private final SimNode former = new SimNode(time, 0, 1, 0);
+    private final SimNode next = new SimNode(time, 0, 1, 0);
+    private final LockGuards guards = new LockGuards(former, former, FailPoints.OFF);
     private int copies;
-
-    private final Clock clock = new Clock() {
-        @Override
-        public long nanoTime() {
-            return nowNs;
-        }
-
-        @Override
-        public long wallMs() {
-            return 0;
-        }
-    };
-
-    private final LockGuards guards = new LockGuards(clock, former, FailPoints.OFF);
 
     @Test
     void lockThatFormerClientGrantsLateStopsCommitsUntilItsTransactionEnds() {
@@ -59,11 +47,14 @@ class LockGuardsTest {
     @Test
     void nextClientCopiesOldLocksAlthoughTimerOfFormerOneNeverFires() {
         lock(7, guards.moment()).close(true);
+        former.crash();
         guards.passTo(next);
         lock(8, guards.moment());
 
-        nowNs += 1_000_000_000L;
-        next.tasks.remove().run();
+        long endNs = time.nowNs() + 1_000_000_000L;
+        while (time.nextNs() <= endNs) {
+            time.step();
+        }
         assertEquals(1, copies);
     }
 
@@ -83,20 +74,5 @@ class LockGuardsTest {
     private void assertLost(long begunAt) {
         CompletionException failure = assertThrows(CompletionException.class, () -> commit(begunAt));
         assertEquals(FailureKind.LOCK_LOST, ClientException.of(failure).kind());
-    }
-
-    private static final class Timers implements Scheduler {
-        private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-
-        @Override
-        public void execute(Runnable task) {
-            tasks.add(task);
-        }
-
-        @Override
-        public Cancellable schedule(long delayNs, Runnable task) {
-            tasks.add(task);
-            return () -> tasks.remove(task);
-        }
     }
 }
