@@ -5,7 +5,7 @@ import org.flotilladb.Changes;
 
 /**
  * With "record", an earlier commit stores subscriptions and schedules. With "continue", this checkout must go on where they stand. The
- * second argument is the folder of the databases.
+ * further arguments are the folder of the databases, and that commit.
  */
 public class Subscribers {
     /** @param undelivered what the subscription has still to deliver after the recording */
@@ -39,7 +39,7 @@ public class Subscribers {
         for (String url : urls) {
             try (Connection open = connect(url, "public")) {
                 continueSubscriptions(url);
-                continueSchedules(url);
+                continueSchedules(url, args[2]);
             }
         }
         // The subscription of a restored database owes its listener a RESET.
@@ -47,7 +47,7 @@ public class Subscribers {
         // Under another name the database is a copy, whose schedules are paused.
         String copy = folder + "/from-backup;RESTORE_FROM=" + args[1] + "/shop.backup";
         execute(copy, "public", "CALL FLOTILLA_RESUME_SCHEDULES()");
-        continueSchedules(copy);
+        continueSchedules(copy, args[2]);
     }
 
     private static void record(String url) throws Exception {
@@ -82,7 +82,7 @@ public class Subscribers {
     }
 
     /** Each schedule runs in its schema. The call that has set it adds no second one, and its name removes it. */
-    private static void continueSchedules(String url) throws Exception {
+    private static void continueSchedules(String url, String commit) throws Exception {
         try (Connection open = connect(url, "public")) {
             for (String schema : SCHEDULES.keySet()) {
                 execute(url, schema, "INSERT INTO visits VALUES (1, DATE '2001-01-01'), (2, DATE '9000-01-01')");
@@ -92,8 +92,9 @@ public class Subscribers {
                 execute(url, schema, schedule(schema));
             }
             await(open, "SELECT COUNT(*) = 2 FROM FLOTILLA.SCHEDULES");
-            for (String name : SCHEDULES.values()) {
-                execute(url, "public", "CALL FLOTILLA_UNSCHEDULE('" + name + "')");
+            for (String schema : SCHEDULES.keySet()) {
+                // The schedules of commit eea2778a have names without a schema.
+                execute(url, commit.equals("eea2778a") ? "public" : schema, "CALL FLOTILLA_UNSCHEDULE('" + SCHEDULES.get(schema) + "')");
             }
             await(open, "SELECT COUNT(*) = 0 FROM FLOTILLA.SCHEDULES");
         }

@@ -1,5 +1,5 @@
 # Shared by .ci/compatibility and .ci/upgrade: a scratch directory, the command line of any build, and a cluster of three
-# nodes. The caller sets first_port.
+# nodes. The caller sets first_port and commit.
 scratch=$(mktemp -d)
 jvm=(java -ea:org.flotilladb... -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 addresses=(127.0.0.1:$first_port 127.0.0.1:$((first_port + 1)) 127.0.0.1:$((first_port + 2)))
@@ -22,6 +22,12 @@ fail() {
   echo "$1" >&2
   exit 1
 }
+
+# The commits that lack a feature are listed, so a further commit needs no change here.
+has_backup_schedules() { [[ ${commit:?} != 21339fb && $commit != 537623e ]]; }
+has_changes() { has_backup_schedules && [ "$commit" != 71d5b55e ]; }
+has_layouts() { has_changes && [ "$commit" != eea2778a ]; }
+has_runs() { has_layouts; }
 
 flotilla() { "${jvm[@]}" -cp "$1" org.flotilladb.server.cli.Main "${@:2}"; } # class path, arguments
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the versions that the fields state, see {@code versions.proto}, with the fields of earlier commits. */
 class FieldVersionsTest {
-    private static final List<String> COMMITS = List.of("21339fb", "537623e", "71d5b55e", "eea2778a");
+    private static final List<String> COMMITS = List.of("21339fb", "537623e", "71d5b55e", "eea2778a", "739ef266");
 
     /** Their receivers skip unknown fields, and lose nothing that they could use. */
     private static final Set<String> RESPONSES = Set.of(
@@ -43,7 +43,7 @@ class FieldVersionsTest {
     private final Set<String> wrong = new TreeSet<>();
 
     @ParameterizedTest
-    @CsvSource({"21339fb, 0, false", "537623e, 2, true", "71d5b55e, 6, true", "eea2778a, 7, true"})
+    @CsvSource({"21339fb, 0, false", "537623e, 2, true", "71d5b55e, 6, true", "eea2778a, 7, true", "739ef266, 8, true"})
     void earlierCommitKnowsEachFieldThatItsVersionAllows(String commit, int version, boolean rejectsUnknown)
             throws IOException {
         readFieldsOf(commit);
