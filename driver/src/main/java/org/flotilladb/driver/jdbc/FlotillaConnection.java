@@ -31,6 +31,7 @@ import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.factory.IndexInfo;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CallerThread;
 import org.flotilladb.proto.Headroom;
@@ -312,7 +313,13 @@ public final class FlotillaConnection implements Connection {
                     case "getDatabaseProductVersion" ->
                         "Flotilla " + DriverVersion.VERSION + ", SQL of H2 " + first.getDatabaseProductVersion();
                     case "isWrapperFor", "unwrap" -> ReflectiveProxy.invoke(first, method, arguments);
-                    default -> onNewest(h2 -> SystemTableFilter.call(h2, method, arguments));
+                    default ->
+                        onNewest(h2 -> {
+                            Object answer = SystemTableFilter.call(h2, method, arguments);
+                            return IndexInfo.namesConstraints(method.getName())
+                                    ? IndexInfo.withConstraintNames(h2, (ResultSet) answer)
+                                    : answer;
+                        });
                 }));
     }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.factory.IndexInfo;
 import org.flotilladb.engine.factory.WireValues.WireColumn;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -124,7 +125,8 @@ public final class HostedSession implements AutoCloseable {
     }
 
     /** Calls a method of {@link DatabaseMetaData}. A result that is no table becomes one with a single value. */
-    public <T> T metadata(String name, Value[] arguments, Function<ResultInterface, T> reader) throws SQLException {
+    public <T> T metadata(String name, Value[] arguments, boolean namesConstraints, Function<ResultInterface, T> reader)
+            throws SQLException {
         Method method = Arrays.stream(DatabaseMetaData.class.getDeclaredMethods())
                 .filter(each -> each.getName().equals(name) && each.getParameterCount() == arguments.length)
                 .filter(each -> each.getReturnType().isPrimitive()
@@ -134,8 +136,12 @@ public final class HostedSession implements AutoCloseable {
                 .orElseThrow(() -> new SQLException("The metadata have no method " + name + ".", "HYC00"));
         Object[] objects = new Object[arguments.length];
         Arrays.setAll(objects, i -> argument(arguments[i], method.getParameterTypes()[i]));
-        Object answer =
-                connection.execute(this, null, 0, h2 -> ReflectiveProxy.invoke(h2.getMetaData(), method, objects));
+        Object answer = connection.execute(this, null, 0, h2 -> {
+            Object plain = ReflectiveProxy.invoke(h2.getMetaData(), method, objects);
+            return namesConstraints && name.equals("getIndexInfo")
+                    ? IndexInfo.withConstraintNames(h2, (ResultSet) plain)
+                    : plain;
+        });
         if (answer instanceof ResultSet table) {
             try (table) {
                 return reader.apply(rows(table));

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
+import org.flotilladb.engine.factory.IndexInfo;
 import org.flotilladb.engine.factory.SpooledPages;
 import org.flotilladb.engine.factory.WireValues;
 import org.flotilladb.engine.factory.WireValues.PageReader;
@@ -72,7 +73,10 @@ final class RemoteCalls {
     ResultInterface metadata(String method, Value[] arguments) throws SQLException {
         Call call = new Call();
         return call.run(SessionRequest.newBuilder()
-                        .setMetadata(MetadataCall.newBuilder().setMethod(method).setArguments(call.encode(arguments))))
+                        .setMetadata(MetadataCall.newBuilder()
+                                .setMethod(method)
+                                .setNamesConstraints(IndexInfo.namesConstraints(method))
+                                .setArguments(call.encode(arguments))))
                 .rows;
     }
 

@@ -106,6 +106,7 @@ public final class CommandListener implements DatabaseEventListener {
         if (running.statement() instanceof DefineCommand || statement instanceof ExecuteImmediate) {
             Database database = session.getDatabase();
             running.alsoOnEnd(() -> forgetPlans(database));
+            running.alsoOnEnd(ConstraintIndexes.resolve(session, statement));
         }
         if (running.reader() != null && statement instanceof Query query) {
             if (running.reader().takes(session, query)) {
@@ -194,6 +195,7 @@ public final class CommandListener implements DatabaseEventListener {
         }
         return RunningCommand.run(session, computed, () -> {
             chooseStreams(session, RunningCommand.innermost());
+            RunningCommand.innermost().alsoOnEnd(ConstraintIndexes.resolve(session, computed));
             return computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update();
         });
     }

@@ -147,6 +147,7 @@ final class SessionOperations implements MarkerGate.Announcements {
                 response.setResult(statements.<StatementResult>metadata(
                         request.getMetadata().getMethod(),
                         decode(request.getMetadata().getArguments()),
+                        request.getMetadata().getNamesConstraints(),
                         rows -> send(rows, true).build()));
             case READ_LOB -> {
                 lobsUsedNs = System.nanoTime();
