@@ -81,6 +81,7 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <flyway.version>11.7.2</flyway.version>
     <liquibase.version>4.31.1</liquibase.version>
+    <hibernate.version>7.4.15.Final</hibernate.version>
     <spring-boot.version>4.0.7</spring-boot.version>
     <!-- That of this Spring Boot. -->
     <spring.version>7.0.8</spring.version>
@@ -153,6 +154,7 @@
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-jdbc</artifactId><version>${testcontainers.version}</version></dependency>
       <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><version>${flyway.version}</version></dependency>
       <dependency><groupId>org.liquibase</groupId><artifactId>liquibase-core</artifactId><version>${liquibase.version}</version></dependency>
+      <dependency><groupId>org.hibernate.orm</groupId><artifactId>hibernate-core</artifactId><version>${hibernate.version}</version></dependency>
       <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><version>${spring-boot.version}</version></dependency>
       <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring.version}</version></dependency>
       <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><version>${spring.version}</version></dependency>

@@ -7,6 +7,8 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n</pattern>
     </encoder>
   </appender>
+  <!-- Hibernate logs each duplicate that a test expects. -->
+  <logger name="org.hibernate.orm.jdbc.error" level="OFF" />
   <root level="${FLOTILLA_LOG_LEVEL:-WARN}">
     <appender-ref ref="STDERR" />
   </root>
