@@ -49,7 +49,7 @@ final class KeyBatch {
     }
 
     /** Returns the highest key with a prefix, or null. */
-    static byte[] lastKey(KeyTransaction reader, byte[] prefix) {
+    private static byte[] lastKey(KeyTransaction reader, byte[] prefix) {
         KeyCursor last = reader.scan(prefix, KeyBytes.after(prefix), true, 1);
         return last.next() ? last.key() : null;
     }

@@ -8,7 +8,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -256,11 +255,8 @@ final class SchemaJob {
 
     /** The numbers of a copy, and those that were values of a dropped primary key, are unknown to the counter of the table. */
     private void continueRowNumbers(KeyTransaction transaction, KeySpaceTable table) {
-        byte[] last = KeyBatch.lastKey(transaction, table.rowsPrefix());
-        if (last != null && table.getMainIndexColumn() == SearchRow.ROWID_INDEX) {
-            byte[] key = CatalogKeys.rowNumbers(database.id(), table.physicalId());
-            long next = Math.max(0, table.rowNumber(last)) + 1;
-            transaction.put(key, StoredNumber.toBytes(Math.max(next, StoredNumber.of(transaction.get(key)))));
+        if (table.getMainIndexColumn() == SearchRow.ROWID_INDEX) {
+            database.tableResources().rowNumbers(table.physicalId()).continueAfterRows(transaction);
         }
     }
 

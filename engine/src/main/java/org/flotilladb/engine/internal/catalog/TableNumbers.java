@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.catalog;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -13,6 +14,7 @@ public final class TableNumbers {
     private final TableResources tables;
     private final Set<Long> dropped = new TreeSet<>();
     private final Set<Long> made = new TreeSet<>();
+    private final Set<RowNumbers> usedRowNumbers = new HashSet<>();
 
     public TableNumbers(TableResources tables) {
         this.tables = tables;
@@ -46,7 +48,16 @@ public final class TableNumbers {
         dropped.clear();
     }
 
+    /** Called before a new row gets its number. */
+    public void numbersRowsWith(RowNumbers numbers) {
+        usedRowNumbers.add(numbers);
+    }
+
     public void transactionEnds(boolean committed) {
+        if (!committed) {
+            usedRowNumbers.forEach(RowNumbers::checkAgain);
+        }
+        usedRowNumbers.clear();
         if (dropped.isEmpty() && made.isEmpty()) {
             return;
         }

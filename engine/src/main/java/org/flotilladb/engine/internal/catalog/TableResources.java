@@ -42,7 +42,9 @@ public final class TableResources {
 
     public RowNumbers rowNumbers(long table) {
         return rowNumbers.computeIfAbsent(
-                table, t -> new RowNumbers(transactions, CatalogKeys.rowNumbers(databaseId, t)));
+                table,
+                t -> new RowNumbers(
+                        transactions, CatalogKeys.rowNumbers(databaseId, t), CatalogKeys.rows(databaseId, t)));
     }
 
     public TableLock lock(long table) {

@@ -127,7 +127,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.orderedValues = new OrderedValues(transactions, id);
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
         this.activity = new DatabaseActivity(keySpace.instances(), id);
-        RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id));
+        RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id), null);
         this.lobs = new LobStorage(
                 id,
                 work -> transactions.run(work::applyAsLong),

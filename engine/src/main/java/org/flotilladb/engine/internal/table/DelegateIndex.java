@@ -48,9 +48,8 @@ final class DelegateIndex extends TableIndex {
     public void remove(SessionLocal session) {
         regionTable.fence(session);
         // The rows keep their numbers. New rows must get other ones.
-        Cursor last = rows.findFirstOrLast(session, false);
-        if (last.get() != null && KeptRows.twinOf(regionTable) == null) {
-            regionTable.skipRowNumbers(last.get().getKey());
+        if (KeptRows.twinOf(regionTable) == null) {
+            regionTable.continueRowNumbers(session);
         }
         rows.setMainColumn(SearchRow.ROWID_INDEX);
         rows.setSource(rows);

@@ -339,17 +339,27 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     /** Returns a number for a new row whose primary key is not its number. The number is unique in the cluster. */
-    long nextRowNumber() {
+    long nextRowNumber(SessionLocal session) {
         try {
-            return numbers.next();
+            state(session).tableNumbers().numbersRowsWith(numbers);
+            return numbers.next(mirror.version());
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
     }
 
-    /** Reserves all row numbers up to {@code last}, which existing rows use. */
-    void skipRowNumbers(long last) {
-        numbers.skip(last);
+    /** Called for a new row with an explicit number. */
+    void skipRowNumber(long number) {
+        numbers.skip(number);
+    }
+
+    /** Makes new rows follow the existing ones, whose numbers were the values of a primary key. */
+    void continueRowNumbers(SessionLocal session) {
+        try {
+            numbers.continueAfterRows(transaction(session));
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
     }
 
     // ---- removal of all rows ----------------------------------------------------------------------------------------

@@ -85,8 +85,10 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
         if (mainColumn != SearchRow.ROWID_INDEX) {
             row.setKey(row.getValue(mainColumn).getLong());
         } else if (row.getKey() == 0) {
-            row.setKey(regionTable.nextRowNumber());
+            row.setKey(regionTable.nextRowNumber(session));
             numbered = true;
+        } else {
+            regionTable.skipRowNumber(row.getKey());
         }
         StatementTransaction transaction = regionTable.transaction(session);
         byte[] key = regionTable.rowKey(row.getKey());
