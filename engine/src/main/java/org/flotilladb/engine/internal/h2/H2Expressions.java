@@ -1,6 +1,9 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.lang.reflect.Method;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -13,11 +16,29 @@ import org.h2.expression.condition.ConditionInQuery;
 import org.h2.result.ResultInterface;
 import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
+import org.h2.table.Column;
+import org.h2.table.ColumnTemplate;
 import org.h2.value.Value;
 
 /** The private parts of H2's expressions. Stateless. */
 public final class H2Expressions {
     private H2Expressions() {}
+
+    /** Replaces parts of the default and ON UPDATE expressions of a column and of its domains. See {@link CommandTree#replace}. */
+    public static void replaceInDefaults(
+            Column column, Predicate<Object> owners, UnaryOperator<Expression> replacement) {
+        for (ColumnTemplate template = column; template != null; template = template.getDomain()) {
+            for (H2Fields field : List.of(H2Fields.DEFAULT_EXPRESSION, H2Fields.ON_UPDATE_EXPRESSION)) {
+                if (field.get(template) instanceof Expression stored && !stored.isConstant()) {
+                    CommandTree.replace(stored, owners, replacement);
+                    Expression next = replacement.apply(stored);
+                    if (next != stored) {
+                        field.set(template, next);
+                    }
+                }
+            }
+        }
+    }
 
     public static boolean isNegated(Expression predicate) {
         return H2Fields.IS_NEGATED.isSet(predicate);

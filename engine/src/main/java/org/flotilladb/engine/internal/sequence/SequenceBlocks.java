@@ -107,6 +107,11 @@ public final class SequenceBlocks {
         return named.isEmpty() ? null : turn(session, named, request.values())::close;
     }
 
+    /** See {@link SequenceTurns#suspendIdentityTurn}. */
+    Runnable suspendIdentityTurn() {
+        return turns.suspendIdentityTurn();
+    }
+
     /** Called after each statement of a user. */
     public void statementEnds(TakenSequenceValues statement) {
         if (!statement.received().isEmpty()) {
@@ -199,6 +204,11 @@ public final class SequenceBlocks {
         boolean isOrdered = supply.isOrdered(session, sequence);
         if (isOrdered && turns.isExclusive(sequence.getId()) && provideValue(session, sequence, isOnly)) {
             return;
+        }
+        Received unused = mirror.state(session).given().received().get(sequence);
+        if (unused != null) {
+            // The statement has expected an exclusive turn. Its values would leave a gap before the block.
+            statementValues.giveBack(sequence, unused);
         }
         SequenceBlock block = held.block(sequence.getId());
         if (block != null && isOrdered && (block.ticket == 0 || !ordered.isNewest(block))) {

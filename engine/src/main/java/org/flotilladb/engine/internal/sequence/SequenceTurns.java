@@ -58,6 +58,9 @@ public final class SequenceTurns {
         /** The positions of the sequences at the beginning of an exclusive turn. */
         private final Map<Sequence, Long> before = new HashMap<>(2);
 
+        /** Null unless the turn is for the identity columns of a row. */
+        ColumnSequences.IdentityTurn ofRow;
+
         private Turn(SessionLocal session, Values values) {
             this.session = session;
             this.values = values;
@@ -72,7 +75,7 @@ public final class SequenceTurns {
             }
             cacheSizes.forEach((sequence, size) -> sequence.modify(null, null, null, null, null, null, size));
             exclusive.values().forEach(this::release);
-            borrowed.stream().filter(blocks.sizes()::isOrdered).forEach(each -> blocks.provide(session, each, false));
+            borrowed.forEach(each -> blocks.provide(session, each, false));
             for (Sequence sequence : shared) {
                 ReentrantReadWriteLock lock = lock(sequence.getId());
                 lock.readLock().unlock();
@@ -126,6 +129,16 @@ public final class SequenceTurns {
                 turn.close();
             }
         }
+    }
+
+    /** Ends the last turn of the thread if it is for the identity columns of a row. Returns the task that takes it again. */
+    Runnable suspendIdentityTurn() {
+        Turn turn = newest.get();
+        if (turn == null || turn.ofRow == null) {
+            return () -> {};
+        }
+        turn.ofRow.close();
+        return turn.ofRow::open;
     }
 
     private ReentrantReadWriteLock lock(int id) {

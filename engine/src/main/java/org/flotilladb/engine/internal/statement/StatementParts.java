@@ -19,6 +19,7 @@ import org.h2.expression.SequenceValue;
 import org.h2.expression.function.table.TableFunction;
 import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
+import org.h2.table.Column;
 import org.h2.table.DataChangeDeltaTable;
 import org.h2.table.DualTable;
 import org.h2.table.MetaTable;
@@ -77,6 +78,10 @@ final class StatementParts {
             traits.add(Trait.READS_SESSION);
         } else if (StatementEffects.isSequence(part)) {
             addSequence((Expression) part);
+        } else if (part instanceof Column column
+                && column.getTable() == null
+                && column.getDefaultExpression() == null) {
+            addSequencesOfDomain(column.getEffectiveDefaultExpression());
         }
         if (StatementEffects.readsHistory(part)) {
             traits.add(Trait.READS_HISTORY);
@@ -101,6 +106,17 @@ final class StatementParts {
             generatesRows |= !(table instanceof DualTable);
         } else {
             tables.add(table);
+        }
+    }
+
+    /** A new column takes its values from the default of its domain as from one that the statement names. */
+    private void addSequencesOfDomain(@Nullable Expression inherited) {
+        if (inherited != null) {
+            CommandTree.visitPlan(inherited, part -> {
+                if (StatementEffects.isSequence(part)) {
+                    addSequence((Expression) part);
+                }
+            });
         }
     }
 

@@ -78,7 +78,7 @@ public final class InsertChecks {
     }
 
     /** One check. A check of parents has no index and no key. */
-    private record Check(Target table, Unique index, Row row, byte[] key) {}
+    private record Check(Target table, Unique index, Row row, byte[] key, List<TakenSequenceValues.Range> taken) {}
 
     private final SessionTransaction state;
     private final KeyLocks locks;
@@ -100,6 +100,7 @@ public final class InsertChecks {
     /** Whether the statement has taken values from sequences. If it runs again, it takes other values. */
     private boolean tookValues;
 
+    /** Such values cannot always go back to their sequence, so a row must fail before the next one takes any. */
     private boolean tookScarceValues;
     /** The committed values that were read for the current checks. Null otherwise. */
     private TreeMap<byte[], byte[]> known;
@@ -214,21 +215,25 @@ public final class InsertChecks {
     /** Postpones the check whether a key exists. Returns false if the caller must check immediately. */
     boolean postpones(
             SessionLocal session, Target target, Unique index, Row row, StatementTransaction transaction, byte[] key) {
-        if (row != inserted || !postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
+        if (row != inserted
+                || tookScarceValues
+                || !postpones(session, target)
+                || locks.hasFoundNewerRow()
+                || transaction.buffers(key)) {
             return false;
         }
         Shortcut.POSTPONED_CHECKS.count();
-        pending.add(new Check(target, index, row, key));
+        pending.add(new Check(target, index, row, key, given.soFar()));
         return true;
     }
 
     /** Postpones the check of a row's parents. Returns false if the caller must check immediately. */
     boolean postponesReferences(SessionLocal session, Target target, Row row) {
-        if (!postpones(session, target)) {
+        if (tookScarceValues || !postpones(session, target)) {
             return false;
         }
         if (postponesReferences) {
-            pending.add(new Check(target, null, row, null));
+            pending.add(new Check(target, null, row, null, given.soFar()));
         }
         pendingBytes += pending.isEmpty() ? 0 : row.getMemory();
         if (pending.size() >= ShortcutProbe.rows(MAX_PENDING) || pendingBytes >= MAX_PENDING_BYTES) {
@@ -300,7 +305,7 @@ public final class InsertChecks {
                 if (check.key == null) {
                     checkParents(session, check, parents);
                 } else if (known.get(check.key) != null) {
-                    given.failsAt(check.table.getColumns(), check.row);
+                    given.failsAt(check.taken);
                     throw check.index.duplicate(session, check.row, known.get(check.key));
                 }
             }
@@ -358,7 +363,7 @@ public final class InsertChecks {
             try {
                 check.table.checkReferences(session, check.row);
             } catch (DbException e) {
-                given.failsAt(check.table.getColumns(), check.row);
+                given.failsAt(check.taken);
                 throw e;
             }
             found.addAll(parents);

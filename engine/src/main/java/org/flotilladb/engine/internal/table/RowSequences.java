@@ -12,7 +12,7 @@ public interface RowSequences {
     }
 
     /**
-     * Waits for the right to take values from the sequences that a row needs.
+     * Waits for the right to take values from the identity columns that a row needs. Default expressions take their own turns.
      *
      * @param overridesUser whether identity columns ignore the values given in the row
      */

@@ -7,11 +7,8 @@ import java.util.Map;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.h2.expression.SequenceValue;
-import org.h2.result.Row;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
-import org.h2.value.Value;
-import org.h2.value.ValueNull;
 
 /**
  * The sequence values that the current statement has taken, if no other thread could take values at the same time. H2
@@ -20,7 +17,11 @@ import org.h2.value.ValueNull;
  */
 public final class TakenSequenceValues {
     /** The position of the sequence before the first value and after the last one. */
-    private record Range(Sequence sequence, long from, long to) {}
+    record Range(Sequence sequence, long from, long to) {
+        boolean holds(long value) {
+            return !isAfter(sequence, from, value) && isAfter(sequence, to, value);
+        }
+    }
 
     /** The values of a sequence that the statement has received from the allocator of the cluster, and has not used so far. */
     public static final class Received {
@@ -87,46 +88,44 @@ public final class TakenSequenceValues {
         ranges.clear();
     }
 
-    /** Returns the values for the rows after the one that fails. H2 would not have taken them. */
-    void failsAt(Column[] columns, Row row) {
-        for (Column column : columns) {
-            Sequence identity = sequenceOf(column);
-            Value value = identity == null ? null : row.getValue(column.getColumnId());
-            if (value == null || value == ValueNull.INSTANCE) {
-                continue;
-            }
-            long next = value.getLong() + identity.getIncrement();
-            for (int i = 0; i < ranges.size(); i++) {
-                Range range = ranges.get(i);
-                if (range.sequence == identity
-                        && isWithin(range, next)
-                        && mirror.takeBackValues(identity, next, range.to, received.get(identity))) {
-                    ranges.set(i, new Range(identity, range.from, next));
-                }
-            }
-        }
+    /** Returns the values that the statement has taken so far. */
+    List<Range> soFar() {
+        return List.copyOf(ranges);
+    }
+
+    /**
+     * Returns the values for the rows after the one that fails. H2 would not have taken them.
+     *
+     * @param kept the result of {@link #soFar} at the row that fails
+     */
+    void failsAt(List<Range> kept) {
+        ranges.replaceAll(range -> {
+            long next = kept.stream()
+                    .filter(each -> each.sequence == range.sequence)
+                    .mapToLong(Range::to)
+                    .findFirst()
+                    .orElse(range.from);
+            return range.holds(next)
+                            && mirror.takeBackValues(range.sequence, next, range.to, received.get(range.sequence))
+                    ? new Range(range.sequence, range.from, next)
+                    : range;
+        });
     }
 
     /** Returns whether the statement has taken this value of a column from its sequence. */
     boolean hasTaken(Column column, long value) {
         Sequence sequence = sequenceOf(column);
-        return ranges.stream()
-                .anyMatch(range -> range.sequence == sequence
-                        && !isAfter(sequence, range.from, value)
-                        && isAfter(sequence, range.to, value));
+        return ranges.stream().anyMatch(range -> range.sequence == sequence && range.holds(value));
     }
 
     /** Returns the sequence whose values a column stores unchanged, or null. */
     private static Sequence sequenceOf(Column column) {
         return column.getSequence() == null
                         && KeyCodec.isWhole(column.getType().getValueType())
-                        && column.getEffectiveDefaultExpression() instanceof SequenceValue next
+                        && column.getEffectiveDefaultExpression() != null
+                        && column.getEffectiveDefaultExpression().getNonAliasExpression() instanceof SequenceValue next
                 ? H2Expressions.sequence(next)
                 : column.getSequence();
-    }
-
-    private static boolean isWithin(Range range, long next) {
-        return isAfter(range.sequence, next, range.from) && isAfter(range.sequence, range.to, next);
     }
 
     /** Returns whether a sequence gives {@code value} after {@code other}. */
