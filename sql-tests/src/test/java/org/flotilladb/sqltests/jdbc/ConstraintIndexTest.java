@@ -100,6 +100,15 @@ class ConstraintIndexTest {
     }
 
     @Test
+    void hintAcceptsTheListedName() throws SQLException {
+        try (Statement sql = connection.createStatement();
+                ResultSet plan =
+                        sql.executeQuery("EXPLAIN SELECT id FROM member USE INDEX (uk_mail) WHERE mail = ''")) {
+            assertTrue(plan.next() && plan.getString(1).contains("/* PUBLIC.UK_MAIL_INDEX_"));
+        }
+    }
+
+    @Test
     void statementsOnAnIndexAcceptTheListedName() throws SQLException {
         execute(connection, "COMMENT ON INDEX uk_mail IS 'for the login'");
         try (Statement sql = connection.createStatement();

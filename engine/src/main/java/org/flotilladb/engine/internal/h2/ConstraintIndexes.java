@@ -44,6 +44,16 @@ public final class ConstraintIndexes {
         return names;
     }
 
+    /** Returns H2's name for the index of a table that has this second name, or else the given name. */
+    public static String ownName(Table table, String name) {
+        for (Constraint constraint : table.getConstraints()) {
+            if (constraint.getName().equals(name) && namesIndex(constraint)) {
+                return constraint.getIndex().getName();
+            }
+        }
+        return name;
+    }
+
     private static boolean namesIndex(Constraint constraint) {
         Table table = constraint.getTable();
         return constraint.getConstraintType() == Constraint.Type.UNIQUE

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
+import org.flotilladb.engine.internal.h2.ConstraintIndexes;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
@@ -448,6 +449,12 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     @Override
     public List<Index> getIndexes() {
         return indexes;
+    }
+
+    /** H2 resolves the names of USE INDEX here. */
+    @Override
+    public Index getIndex(String name) {
+        return super.getIndex(ConstraintIndexes.ownName(this, name));
     }
 
     /** Returns a new list of the indexes that have entries in the key space. */
