@@ -173,7 +173,9 @@ public final class Transaction {
 
     /** Requires this object's monitor. */
     void guarded(byte[] key, LockGrant grant, Object thread) {
-        guard.locked(startTs(), key, grant, thread);
+        if (guard != null) {
+            guard.locked(startTs(), key, grant, thread);
+        }
     }
 
     /** Notes that the application will not know of the rollback. Its commits that rely on the locks then fail. Any thread. */
@@ -507,14 +509,12 @@ public final class Transaction {
     }
 
     /**
-     * Like {@link #lock}, for FOR UPDATE: the lock also protects the other commits of the {@link #join process}.
+     * Like {@link #lock}, for FOR UPDATE: the lock also prevents schema fences, and protects the other commits of the {@link #join process}.
      *
      * @param thread identifies the caller. Its own commits are protected at once, the others after 100 ms
      */
     public CompletableFuture<byte[]> lockForUpdate(byte[] key, long waitMs, Object thread) {
-        return guard == null
-                ? lock(key, waitMs)
-                : locks.lock(key, waitMs, false, thread).thenApply(LockedRow::value);
+        return locks.lock(key, waitMs, false, thread).thenApply(LockedRow::value);
     }
 
     /** Like {@link #lock}, in place of a read. Without a value in the result, the caller must read and lock as usual. */
