@@ -2,11 +2,13 @@ package org.flotilladb.engine.internal.alter;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
+import org.h2.expression.Rownum;
 import org.h2.result.Row;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
@@ -20,6 +22,8 @@ final class RowConversion {
 
     /** The column of the copy for each expression. The others get their default or generated values. */
     private final List<Column> columns;
+
+    private long rowCount;
 
     private RowConversion(KeySpaceTable target, TableFilter filter, List<Column> columns) {
         this.target = target;
@@ -36,7 +40,10 @@ final class RowConversion {
      */
     static RowConversion of(TableShape source, KeySpaceTable target, TableFilter filter) {
         Select select = filter == null ? null : filter.getSelect();
-        if (select == null || select.isGroupQuery() || select.isWindowQuery()) {
+        if (select == null
+                || select.isGroupQuery()
+                || select.isWindowQuery()
+                || CommandTree.any(select, Rownum.class::isInstance)) {
             return null;
         }
         int count = select.getExpressions().size();
@@ -62,6 +69,8 @@ final class RowConversion {
 
     Row convert(SessionLocal session, Row source) {
         filter.set(source);
+        // NEXT VALUE FOR returns the same value until the row number of its query changes.
+        filter.getSelect().setCurrentRowNumber(++rowCount);
         Row row = target.getTemplateRow();
         for (int i = 0; i < columns.size(); i++) {
             row.setValue(columns.get(i).getColumnId(), expressions.get(i).getValue(session));
