@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -77,6 +78,24 @@ public final class JobRegistry {
         timer.allowCoreThreadTimeOut(true);
         timer.setRemoveOnCancelPolicy(true);
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /**
+     * Returns what long reads without a job call between their steps. It pauses them as it would pause a job.
+     *
+     * @param checkRunning throws if the reads should end
+     */
+    public Runnable pausesForReads(Runnable checkRunning) {
+        JobThrottle throttle = new JobThrottle(
+                System::nanoTime, durationNs -> JobThrottle.sleep(durationNs, checkRunning), store::activity);
+        AtomicLong steps = new AtomicLong();
+        return () -> {
+            checkRunning.run();
+            if (throttle.isPauseDue()) {
+                throttle.pause(steps.getAndSet(0), 0);
+            }
+            steps.incrementAndGet();
+        };
     }
 
     public DatabaseJobs of(String user) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.job;
 
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -14,6 +15,7 @@ final class JobThrottle {
     /** The promise is 20 %. The rest is for work that a job causes later, such as compactions. */
     static final double ALLOWED_LOSS = 0.1;
 
+    private static final long CHECK_EVERY_NS = 50_000_000L;
     private static final long BUSY_SLICE_NS = 100_000_000L;
     private static final long IDLE_SLICE_NS = 2_000_000_000L;
     private static final long MIN_PAUSE_NS = 50_000_000L;
@@ -83,6 +85,15 @@ final class JobThrottle {
         this.sleepNs = sleepNs;
         this.activity = activity;
         this.sliceStartNs = nanoTime.getAsLong();
+    }
+
+    /** @param checkRunning throws to end the pause, also if the thread is interrupted */
+    static void sleep(long durationNs, Runnable checkRunning) {
+        long endNs = System.nanoTime() + durationNs;
+        for (long leftNs = durationNs; leftNs > 0; leftNs = endNs - System.nanoTime()) {
+            checkRunning.run();
+            LockSupport.parkNanos(Math.min(leftNs, CHECK_EVERY_NS));
+        }
     }
 
     /** Any thread. */

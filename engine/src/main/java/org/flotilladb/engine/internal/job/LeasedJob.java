@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.job;
 
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.flotilladb.base.FailureKind;
@@ -15,7 +14,6 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 /** A job whose lease this process holds. {@link JobRegistry} creates it. Thread-safe. */
 public final class LeasedJob implements OwnedJob {
 
-    private static final long CHECK_EVERY_NS = 50_000_000L;
     private static final int MAX_ERROR_LENGTH = 2000;
 
     private final JobRegistry registry;
@@ -124,14 +122,12 @@ public final class LeasedJob implements OwnedJob {
 
     /** Waits, and ends early with the error of {@link #checkRunning}. */
     private void sleep(long durationNs) {
-        long endNs = System.nanoTime() + durationNs;
-        for (long leftNs = durationNs; leftNs > 0; leftNs = endNs - System.nanoTime()) {
+        JobThrottle.sleep(durationNs, () -> {
             checkRunning();
             if (Thread.currentThread().isInterrupted()) {
                 throw new KeySpaceException(FailureKind.CANCELLED, "The thread of job " + id + " was interrupted.");
             }
-            LockSupport.parkNanos(Math.min(leftNs, CHECK_EVERY_NS));
-        }
+        });
     }
 
     @Override
