@@ -26,6 +26,11 @@ public abstract class ShortcutProbe {
         return Integer.MAX_VALUE;
     }
 
+    /** Returns the number of rows above which a DDL statement runs as a job. */
+    protected int maxRowsWithoutJob() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Returns whether transactions behave as if their locks had used up their memory. */
     protected boolean exhaustsLocks() {
         return false;
@@ -54,6 +59,10 @@ public abstract class ShortcutProbe {
     /** Returns a threshold in rows or keys. */
     public static int rows(int usual) {
         return IS_ENABLED ? Math.min(usual, installed.maxRows()) : usual;
+    }
+
+    public static int rowsWithoutJob(int usual) {
+        return IS_ENABLED ? Math.min(usual, installed.maxRowsWithoutJob()) : usual;
     }
 
     /** Returns a threshold in conflicts. A probe that lowers the others causes only one conflict in a statement. */

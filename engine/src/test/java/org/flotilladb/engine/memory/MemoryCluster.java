@@ -10,6 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -55,7 +56,9 @@ public final class MemoryCluster {
 
     volatile boolean isProtected;
     volatile boolean allowsRowLayouts = true;
+    private volatile boolean fencesHeedLocks;
     volatile Runnable commitListener = () -> {};
+    volatile Runnable catalogListener = () -> {};
     private final AtomicReference<CommitFault> fault = new AtomicReference<>();
     private final AtomicLong commits = new AtomicLong();
     /** The admin commands received, as text. */
@@ -93,6 +96,11 @@ public final class MemoryCluster {
         return this;
     }
 
+    /** Lets locked rows prevent a fence, as in a real cluster. Otherwise a DDL statement never waits for another process. */
+    public void letFencesHeedLocks() {
+        fencesHeedLocks = true;
+    }
+
     /** Lets processes read the changes. */
     public MemoryCluster withHistory(long nonZeroOrigin) {
         origin = nonZeroOrigin;
@@ -126,6 +134,11 @@ public final class MemoryCluster {
     /** Sets what runs on the thread of each commit with writes, before it. An exception fails the commit. */
     public void beforeEachCommit(Runnable listener) {
         commitListener = listener;
+    }
+
+    /** Like {@link #beforeEachCommit}, only for the commits that change the catalog. */
+    public void beforeEachCatalogChange(Runnable listener) {
+        catalogListener = listener;
     }
 
     public void failNextLock(FailureKind kind) {
@@ -202,6 +215,11 @@ public final class MemoryCluster {
         return locks.waiting();
     }
 
+    /** Whether a transaction waits for the lock of a row or an index entry. */
+    public boolean isRowAwaited() {
+        return locks.isAwaited(key -> !CatalogKeys.isMetadata(key));
+    }
+
     /** Removes all dropped ranges, as if they were below the safe point. Returns the number of removed keys. */
     public synchronized long removeDropped() {
         long removed = 0;
@@ -242,7 +260,7 @@ public final class MemoryCluster {
         return key != null && begins(key, prefix);
     }
 
-    private static boolean begins(byte[] key, byte[] prefix) {
+    static boolean begins(byte[] key, byte[] prefix) {
         return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
     }
 
@@ -304,6 +322,15 @@ public final class MemoryCluster {
     synchronized void raiseFence(byte[] prefix) {
         now = now + 1;
         fences.put(prefix, now);
+    }
+
+    /** Returns a locked key that prevents the fence, or null. */
+    synchronized byte[] raiseFenceUnlessLocked(byte[] prefix, boolean onlyGuards) {
+        byte[] locked = fencesHeedLocks ? locks.anyWithPrefix(prefix, onlyGuards) : null;
+        if (locked == null) {
+            raiseFence(prefix);
+        }
+        return locked;
     }
 
     /** Whether a fence was raised after that time. */

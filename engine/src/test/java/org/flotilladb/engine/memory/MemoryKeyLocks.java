@@ -1,8 +1,13 @@
 package org.flotilladb.engine.memory;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -10,6 +15,8 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 final class MemoryKeyLocks {
     private final Map<ByteBuffer, MemoryTransaction> owners = new HashMap<>();
     private final Map<MemoryTransaction, MemoryTransaction> waitsFor = new HashMap<>();
+    private final Set<MemoryTransaction> guards = new HashSet<>();
+    private final List<byte[]> awaitedKeys = new ArrayList<>();
     private long longestWaitMs;
     private long timeouts;
     private FailureKind nextFailure;
@@ -44,6 +51,7 @@ final class MemoryKeyLocks {
                         FailureKind.LOCK_TIMEOUT, "a row is locked by another transaction for " + waitMs + " ms");
             }
             waitsFor.put(transaction, owner);
+            awaitedKeys.add(key);
             longestWaitMs = Math.max(longestWaitMs, waitMs);
             try {
                 wait(leftMs);
@@ -52,12 +60,28 @@ final class MemoryKeyLocks {
                 throw new KeySpaceException(FailureKind.LOCK_TIMEOUT, "interrupted while waiting for a lock", e);
             } finally {
                 waitsFor.remove(transaction);
+                awaitedKeys.remove(key);
             }
         }
     }
 
     synchronized boolean isFreeFor(byte[] key, MemoryTransaction transaction) {
         return owners.getOrDefault(ByteBuffer.wrap(key), transaction) == transaction;
+    }
+
+    synchronized void guards(MemoryTransaction transaction) {
+        guards.add(transaction);
+    }
+
+    /** A locked key with the prefix, or null. With {@code onlyGuards}, one of a transaction with locks of FOR UPDATE. */
+    synchronized byte[] anyWithPrefix(byte[] prefix, boolean onlyGuards) {
+        guards.retainAll(owners.values());
+        return owners.entrySet().stream()
+                .filter(lock -> !onlyGuards || guards.contains(lock.getValue()))
+                .map(lock -> lock.getKey().array())
+                .filter(key -> MemoryCluster.begins(key, prefix))
+                .findAny()
+                .orElse(null);
     }
 
     synchronized void failNext(FailureKind kind) {
@@ -82,6 +106,10 @@ final class MemoryKeyLocks {
 
     synchronized long timeouts() {
         return timeouts;
+    }
+
+    synchronized boolean isAwaited(Predicate<byte[]> key) {
+        return awaitedKeys.stream().anyMatch(key);
     }
 
     synchronized int waiting() {

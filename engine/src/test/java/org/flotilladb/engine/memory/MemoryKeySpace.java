@@ -105,6 +105,16 @@ public final class MemoryKeySpace implements KeySpace {
     }
 
     @Override
+    public byte[] raiseFenceUnlessLocked(byte[] prefix, long waitMs) {
+        return cluster.raiseFenceUnlessLocked(prefix, false);
+    }
+
+    @Override
+    public byte[] raiseFenceUnlessGuarded(byte[] prefix, long waitMs) {
+        return cluster.raiseFenceUnlessLocked(prefix, true);
+    }
+
+    @Override
     public void split(byte[] key) {
         cluster.split(key);
     }

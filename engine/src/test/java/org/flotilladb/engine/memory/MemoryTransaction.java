@@ -47,6 +47,7 @@ final class MemoryTransaction extends PlainTransaction {
 
     private long time = -1;
     private boolean over;
+    private boolean changesCatalog;
 
     MemoryTransaction(MemoryKeySpace keySpace, TransactionMode mode) {
         this.keySpace = keySpace;
@@ -321,6 +322,11 @@ final class MemoryTransaction extends PlainTransaction {
     }
 
     @Override
+    public void changesCatalog() {
+        changesCatalog = true;
+    }
+
+    @Override
     public void plans(byte[] prefix) {
         plans.putIfAbsent(prefix, new Plan(time(), mark()));
     }
@@ -345,6 +351,13 @@ final class MemoryTransaction extends PlainTransaction {
             throw new KeySpaceException(FailureKind.CONFLICT, "a locked row has changed since the transaction began");
         }
         return newest == null ? null : newest.value;
+    }
+
+    @Override
+    public byte[] lockForUpdate(byte[] key, long waitMs) {
+        byte[] value = lock(key, waitMs);
+        keySpace.cluster.locks.guards(this);
+        return value;
     }
 
     @Override
@@ -495,6 +508,9 @@ final class MemoryTransaction extends PlainTransaction {
         try {
             if (writes != null && !writes.isEmpty()) {
                 keySpace.cluster.commitListener.run();
+                if (changesCatalog) {
+                    keySpace.cluster.catalogListener.run();
+                }
                 lockedEarly = locked == null ? 0 : locked.size();
                 for (byte[] key : writes.keySet()) {
                     lock(key);

@@ -5,6 +5,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.StoredRow;
@@ -49,7 +50,7 @@ final class ChangePlan implements AutoCloseable {
     private final List<Constraint> newConstraints;
     private final List<ForeignKeyCheck> newForeignKeys;
 
-    /** The columns that become NOT NULL in a table that is not copied. */
+    /** The existing columns that become NOT NULL. */
     private final List<Column> newlyRequired;
 
     private ChangePlan(DryRun run, ChangeCheckpoint state) throws SQLException {
@@ -73,24 +74,21 @@ final class ChangePlan implements AutoCloseable {
                 ? List.of()
                 : TableShape.ownConstraints(target)
                         .filter(each -> source == null || !source.constraints().contains(each.getName()))
-                        .filter(each -> each.getConstraintType().isUnique() || checksRows())
+                        .filter(each -> each.getConstraintType().isUnique()
+                                || source == null
+                                || run.watcher().checksRows(each))
                         .toList();
         this.newForeignKeys = newConstraints.stream()
                 .filter(ConstraintReferential.class::isInstance)
                 .map(each -> new ForeignKeyCheck(run.h2(), (ConstraintReferential) each, writtenParent(each)))
                 .toList();
-        this.newlyRequired = target == null || writesRows()
+        this.newlyRequired = target == null || source == null
                 ? List.of()
                 : Stream.of(target.getColumns())
                         .filter(column ->
                                 !column.isNullable() && source.nullable().contains(column.getName()))
                         .toList();
         run.continueSequences(state.sequences);
-    }
-
-    /** With NOCHECK, H2 adds a constraint without a query on its table. */
-    private boolean checksRows() {
-        return writesRows() || run.watcher().readTables().contains(target.physicalId());
     }
 
     /** Returns the parent of a new foreign key as the other sessions write it. */
@@ -165,6 +163,7 @@ final class ChangePlan implements AutoCloseable {
     /** Returns whether the statement needs the rows, and a job can process them one by one. */
     boolean suitsJob() {
         if (target == null
+                || run.watcher().hasFunctionRead()
                 || run.watcher().createdTables().size() > 1
                 || changesOtherKeys()
                 || !newForeignKeys.stream().allMatch(ForeignKeyCheck::canFindParents)) {
@@ -176,6 +175,15 @@ final class ChangePlan implements AutoCloseable {
         return writesRows() ? conversion != null : readsRows();
     }
 
+    /** Returns whether the existing rows decide if the statement is valid. */
+    boolean canRejectRows() {
+        return source != null
+                && (writesRows()
+                        || !newConstraints.isEmpty()
+                        || !newlyRequired.isEmpty()
+                        || newIndexes.stream().anyMatch(index -> index.getUniqueColumnCount() > 0));
+    }
+
     private boolean readsRows() {
         return !newIndexes.isEmpty() || !newConstraints.isEmpty() || !newlyRequired.isEmpty() || !keepsRowNumbers();
     }
@@ -184,6 +192,7 @@ final class ChangePlan implements AutoCloseable {
     boolean changesOnlyLayout() {
         return source != null
                 && target != null
+                && !run.watcher().hasFunctionRead()
                 && run.watcher().createdTables().equals(Set.of(source.number()))
                 && !changesOtherKeys()
                 && !readsRows()
@@ -276,18 +285,28 @@ final class ChangePlan implements AutoCloseable {
 
     /** Returns a row of the table as it is after the statement. Throws if it violates the new definition. */
     Row convert(SessionLocal session, Row sourceRow) {
-        Row row = conversion == null ? sourceRow : conversion.convert(session, sourceRow);
+        if (conversion == null) {
+            check(session, sourceRow);
+            return sourceRow;
+        }
+        // H2 looks for NULL before it computes the new values.
+        checkRequired(sourceRow, column -> source.columns().indexOf(column.getName()));
+        Row row = conversion.convert(session, sourceRow);
         check(session, row);
         return row;
     }
 
-    /** Throws if a new row violates a new NOT NULL or CHECK constraint. */
-    void check(SessionLocal session, Row row) {
+    private void checkRequired(Row row, ToIntFunction<Column> index) {
         for (Column column : newlyRequired) {
-            if (row.getValue(column.getColumnId()).equals(ValueNull.INSTANCE)) {
+            if (row.getValue(index.applyAsInt(column)).equals(ValueNull.INSTANCE)) {
                 throw DbException.get(ErrorCode.COLUMN_CONTAINS_NULL_VALUES_1, column.getTraceSQL());
             }
         }
+    }
+
+    /** Throws if a new row violates a new NOT NULL or CHECK constraint. */
+    void check(SessionLocal session, Row row) {
+        checkRequired(row, Column::getColumnId);
         for (Constraint constraint : newConstraints) {
             if (constraint instanceof ConstraintCheck) {
                 constraint.checkRow(session, target, null, row);

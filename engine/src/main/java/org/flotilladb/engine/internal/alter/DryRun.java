@@ -48,6 +48,8 @@ final class DryRun implements AutoCloseable {
     /** The ids of the sequences from which the expressions of the statements take values. */
     private final Set<Integer> namedSequences = new TreeSet<>();
 
+    private boolean sharesSequences = true;
+
     /** @param reader reads the catalog */
     DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
         this(real, reader, state, false);
@@ -121,13 +123,13 @@ final class DryRun implements AutoCloseable {
 
     /** Runs a DDL statement on empty tables. */
     void execute(String sql) throws SQLException {
+        CatalogMirror.of(h2()).setObserver(watcher);
         SequenceRequest named = session.execute(
                         null, connection -> StatementAnalyzer.describe((JdbcConnection) connection, sql))
                 .sequences();
         if (named != null) {
             named.sequences().forEach(sequence -> namedSequences.add(sequence.getId()));
         }
-        CatalogMirror.of(h2()).setObserver(watcher);
         session.execute(sql, connection -> {
             try (Statement statement = connection.createStatement()) {
                 return statement.execute(sql);
@@ -154,7 +156,7 @@ final class DryRun implements AutoCloseable {
      */
     <T> T evaluate(KeyTransaction reader, SqlSession.SqlWork<T> work) throws SQLException {
         Map<byte[], byte[]> sequences = catalog.withPrefix(CatalogKeys.sequences(databaseId));
-        space.connect(reader, key -> sequences.containsKey(key) && !ownSequences.contains(key));
+        space.connect(reader, key -> sharesSequences && sequences.containsKey(key) && !ownSequences.contains(key));
         try {
             return session.execute(null, connection -> {
                 SequenceBlocks blocks = CatalogMirror.of(h2()).sequences();
@@ -173,6 +175,11 @@ final class DryRun implements AutoCloseable {
         } finally {
             session.rollback();
         }
+    }
+
+    /** Lets expressions take their values from copies of the sequences. Nothing that they compute may be stored. */
+    void keepSequencesPrivate() {
+        sharesSequences = false;
     }
 
     /** Returns the records of the new sequences, which are beyond all values taken so far. */

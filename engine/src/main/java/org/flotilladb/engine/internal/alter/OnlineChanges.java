@@ -43,9 +43,18 @@ public final class OnlineChanges {
 
     private static final int MAX_DESCRIPTION_LENGTH = 1000;
 
+    /** What the dry run of a statement has shown. */
+    private enum Work {
+        /** The statement does not suit a job, or is committed without one. */
+        NO_JOB,
+        /** The present rows may violate it. */
+        CHECK_AND_JOB,
+        JOB
+    }
+
     private final FlotillaDatabase database;
     private final JobRegistry jobs;
-    private final long deadlineNs;
+    private long deadlineNs;
 
     /** @param timeoutMs how long the statement waits for other jobs and DDL statements */
     public OnlineChanges(FlotillaDatabase database, long timeoutMs) {
@@ -61,6 +70,7 @@ public final class OnlineChanges {
      */
     public boolean run(String sql, SessionLocal session) throws SQLException {
         JobStatement statement = JobStatement.of(sql, database, session);
+        boolean hasCheckedRows = false;
         while (true) {
             ChangeCheckpoint state = new ChangeCheckpoint(database.id(), statement);
             LeasedJob job = null;
@@ -68,14 +78,13 @@ public final class OnlineChanges {
             try (CatalogEdit edit =
                     new CatalogEdit(database, Math.max(1, (deadlineNs - System.nanoTime()) / 1_000_000L))) {
                 CatalogMirror.of(session).state(session).joinApplication(edit.transaction());
-                state.mayKeepRows = database.keySpace().allowsRowLayouts();
-                state.newTable = reserveTable(database);
-                state.idsAbove = new CatalogCopy(database.id(), edit.transaction()).reserveIds();
-                if (!plan(edit, state)) {
+                prepare(state, edit.transaction());
+                Work work = plan(edit, state);
+                if (work == Work.NO_JOB) {
                     return edit.isCommitted();
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
-                if (others.isEmpty()) {
+                if (others.isEmpty() && (hasCheckedRows || work == Work.JOB)) {
                     job = start(edit, state);
                 }
             } catch (KeySpaceException e) {
@@ -89,16 +98,62 @@ public final class OnlineChanges {
                 follow(job, session);
                 return true;
             }
-            await(others.get(0).id(), session);
+            if (others.isEmpty()) {
+                checkRows(state, session);
+                hasCheckedRows = true;
+            } else {
+                await(others.get(0).id(), session);
+            }
         }
+    }
+
+    private void prepare(ChangeCheckpoint state, KeyTransaction reader) {
+        state.mayKeepRows = database.keySpace().allowsRowLayouts();
+        state.newTable = reserveTable(database);
+        state.idsAbove = new CatalogCopy(database.id(), reader).reserveIds();
+    }
+
+    /** Returns whether a statement succeeds in a dry run, and no present row violates it. Changes nothing. */
+    public boolean acceptsRows(String sql, SessionLocal session) {
+        ChangeCheckpoint state = new ChangeCheckpoint(database.id(), JobStatement.of(sql, database, session));
+        state.allowsMainColumn = false;
+        try {
+            checkRows(
+                    database.transactions().read(reader -> {
+                        prepare(state, reader);
+                        return state;
+                    }),
+                    session);
+            return true;
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+
+    /** Throws if a row violates the statement. Other DDL statements may run meanwhile, and the time does not count as a wait. */
+    private void checkRows(ChangeCheckpoint state, SessionLocal session) throws SQLException {
+        long startNs = System.nanoTime();
+        Runnable pause = jobs.pausesForReads(() -> checkCanceled(session));
+        database.transactions().read(snapshot -> {
+            try (ChangePlan plan = ChangePlan.of(database, snapshot, state)) {
+                if (plan.suitsJob() && plan.canRejectRows()) {
+                    new RowCheck(database, plan, snapshot).run(rows -> {
+                        Progress.tell(() -> "Checking rows: " + Progress.counted(rows, "row", "rows"));
+                        pause.run();
+                    });
+                }
+                return null;
+            }
+        });
+        deadlineNs += System.nanoTime() - startNs;
     }
 
     static long reserveTable(FlotillaDatabase database) {
         return database.transactions().advance(CatalogKeys.nextTable(database.id()), 1, 1);
     }
 
-    /** Completes the first checkpoint. Returns false if the statement does not suit a job, or is committed without one. */
-    private boolean plan(CatalogEdit edit, ChangeCheckpoint state) {
+    /** Completes the first checkpoint. */
+    private Work plan(CatalogEdit edit, ChangeCheckpoint state) {
         try (ChangePlan plan = ChangePlan.of(database, edit.transaction(), state)) {
             if (!plan.suitsJob()) {
                 // The catalog of a dry run lacks the change logs of other jobs.
@@ -107,7 +162,7 @@ public final class OnlineChanges {
                                 .isEmpty()) {
                     commitLayout(edit, plan);
                 }
-                return false;
+                return Work.NO_JOB;
             }
             if (plan.hasChangingDefault()) {
                 state.mayKeepRows = false;
@@ -126,10 +181,10 @@ public final class OnlineChanges {
                     : plan.newIndexes().stream().mapToLong(Index::getId).max().orElse(0);
             state.references = plan.references();
             state.parents = plan.parents();
-            return true;
+            return plan.canRejectRows() ? Work.CHECK_AND_JOB : Work.JOB;
         } catch (SQLException e) {
             // The session runs the statement itself, and reports its error.
-            return false;
+            return Work.NO_JOB;
         }
     }
 

@@ -5,7 +5,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.flotilladb.engine.internal.catalog.DdlObserver;
+import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.H2Statements;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.h2.command.Prepared;
+import org.h2.constraint.Constraint;
+import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
 import org.h2.util.HasSQL;
@@ -19,6 +25,11 @@ final class StatementWatcher implements DdlObserver {
     private final List<TableFilter> copyFilters = new ArrayList<>();
     private KeySpaceTable firstLocked;
 
+    /** Null unless the statement changes columns. */
+    private Prepared columnChange;
+
+    private boolean hasFunctionRead;
+
     StatementWatcher(boolean allowsMainColumn) {
         this.allowsMainColumn = allowsMainColumn;
     }
@@ -29,14 +40,17 @@ final class StatementWatcher implements DdlObserver {
     }
 
     @Override
-    public void locks(Table table) {
+    public void locks(SessionLocal session, Table table) {
         if (firstLocked == null) {
             firstLocked = (KeySpaceTable) table;
+            columnChange =
+                    H2CallContext.copiesTable() ? RunningCommand.of(session).statement() : null;
         }
     }
 
     @Override
     public void plans(TableFilter filter) {
+        hasFunctionRead |= H2CallContext.runsFunction();
         readTables.add(((KeySpaceTable) filter.getTable()).physicalId());
         if (filter.getTable().equals(firstLocked) && !createdTables.isEmpty()) {
             copyFilters.add(filter);
@@ -51,6 +65,19 @@ final class StatementWatcher implements DdlObserver {
     /** Returns the number of the table that ALTER TABLE or CREATE INDEX names, or 0. H2 locks this table first. */
     long changedTable() {
         return firstLocked == null ? 0 : firstLocked.physicalId();
+    }
+
+    /** Returns whether a function has read a table. H2 may have put its result for the empty table into a definition. */
+    boolean hasFunctionRead() {
+        return hasFunctionRead;
+    }
+
+    /** Returns whether H2 would check the existing rows of a table against a new CHECK or foreign key. */
+    boolean checksRows(Constraint constraint) {
+        return columnChange != null
+                ? !H2Statements.uncheckedConstraints(columnChange).contains(constraint.getName())
+                // With NOCHECK, H2 adds a constraint without a query on its table.
+                : readTables.contains(((KeySpaceTable) constraint.getTable()).physicalId());
     }
 
     Set<Long> createdTables() {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
 
@@ -12,7 +13,7 @@ public interface DdlObserver {
     default void created(Table table) {}
 
     /** H2 locks a table exclusively. */
-    default void locks(Table table) {}
+    default void locks(SessionLocal session, Table table) {}
 
     /** H2 plans a query that reads the table of this filter. */
     default void plans(TableFilter filter) {}

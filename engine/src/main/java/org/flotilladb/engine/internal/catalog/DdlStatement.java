@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.catalog;
 
 import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.DdlKind;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -32,6 +33,12 @@ public final class DdlStatement {
     /** Whether the statement can be undone, to run again after other transactions. */
     private boolean repeatable;
 
+    /** False after a trial that could not commit. */
+    private boolean needsTrial = true;
+
+    private boolean wantsDryRun;
+    private boolean hasFailedDryRun;
+
     /** Whether an attempt to run the statement as a job was made. */
     private boolean hasTriedJob;
 
@@ -45,7 +52,7 @@ public final class DdlStatement {
     public DdlStatement(AutonomousTransactions transactions, SessionLocal h2, StatementDescription description) {
         this.description = description;
         this.writerWait = new WriterWait(transactions, h2.getLockTimeout());
-        this.changes = kind() != DdlKind.LOCAL && kind() != DdlKind.CONDITIONAL;
+        this.changes = kind() != DdlKind.LOCAL && kind() != DdlKind.CONDITIONAL && !description.has(Trait.LOOKS_FIRST);
     }
 
     /** Called with the description from the mirror on which the attempt runs. */
@@ -76,6 +83,10 @@ public final class DdlStatement {
         return kind() == DdlKind.SHARED || description.usesGlobalTemporaries();
     }
 
+    public boolean namesSequences() {
+        return description.sequences() != null;
+    }
+
     public WriterWait writerWait() {
         return writerWait;
     }
@@ -97,8 +108,9 @@ public final class DdlStatement {
         this.movable = movable;
     }
 
-    public void setRepeatable() {
+    public void setRepeatable(boolean allowsTrial) {
         repeatable = true;
+        needsTrial &= allowsTrial;
     }
 
     /** Returns whether the attempt has a transaction of its own, also if autocommit is off. */
@@ -125,7 +137,7 @@ public final class DdlStatement {
      * @return whether the statement continues without the lock, because it changes nothing that the catalog holds
      */
     public boolean needsNoLock() {
-        if (kind() == DdlKind.LOCAL) {
+        if (kind() == DdlKind.LOCAL || (description.has(Trait.CREATES_TABLE) && description.has(Trait.LOOKS_FIRST))) {
             return true;
         }
         throw rerouted(false);
@@ -170,6 +182,51 @@ public final class DdlStatement {
         return rerouted(true);
     }
 
+    /**
+     * Returns whether the attempt runs without fences and table locks, and takes them only before it commits a change. So a statement
+     * that is rejected or changes nothing has no effect on other transactions.
+     */
+    public boolean isTrial() {
+        return repeatable && needsTrial;
+    }
+
+    /** Returns what the caller throws to run the statement again, with a fence before the first read of each table. */
+    public DbException endTrial() {
+        needsTrial = false;
+        writerWait.restart();
+        return rerouted(false);
+    }
+
+    /** Like {@link #endTrial}, if the statement then has to wait for other transactions. */
+    public DbException endTrialAndWait() {
+        needsPrivateMirror = true;
+        return endTrial();
+    }
+
+    /**
+     * Called before a trial computes the rows of a table. If it took values of sequences and could not commit, the rows would get later
+     * ones. So it ends here, and a dry run with its own sequences takes its place.
+     */
+    public void trialComputesRows() {
+        if (namesSequences() && !hasFailedDryRun) {
+            wantsDryRun = description.has(Trait.CAN_BE_JOB);
+            throw endTrial();
+        }
+    }
+
+    /** Returns true once, if a dry run should check the rows before the next attempt. */
+    public boolean takeWishForDryRun() {
+        boolean wanted = wantsDryRun;
+        wantsDryRun = false;
+        return wanted;
+    }
+
+    /** Lets a trial report the error, because a dry run has limits of its own. */
+    public void dryRunFailed() {
+        hasFailedDryRun = true;
+        needsTrial = true;
+    }
+
     /** Returns whether the statement waits for transactions of other processes that have locked rows of its table. */
     public boolean waitsForWriters() {
         return repeatable && writerWait.lasts();
@@ -183,7 +240,8 @@ public final class DdlStatement {
     /** Returns what the caller throws to run the statement again after the release of a lock. */
     public DbException waitFor(byte[] lockedKey) {
         writerWait.waitNextFor(lockedKey);
-        return rerouted(false);
+        // Each attempt that ends here spoils its mirror.
+        return isTrial() ? endTrialAndWait() : rerouted(true);
     }
 
     // ---- jobs -------------------------------------------------------------------------------------------------------
@@ -199,10 +257,10 @@ public final class DdlStatement {
     public void rowInserted() {
 
         // A statement with values of sequences goes on while it fits, because a job would take other values.
-        if (++insertedRows == MAX_WRITES + 1
+        if (++insertedRows == ShortcutProbe.rowsWithoutJob(MAX_WRITES) + 1
                 && canBeJob()
                 && description.has(Trait.CREATES_TABLE)
-                && description.sequences() == null) {
+                && !namesSequences()) {
             throw continueAsJob();
         }
     }

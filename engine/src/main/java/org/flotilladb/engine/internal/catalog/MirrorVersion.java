@@ -33,7 +33,8 @@ public final class MirrorVersion {
     private final AtomicLong passes = new AtomicLong();
 
     private volatile boolean retired;
-    private final Set<Long> spoiled = ConcurrentHashMap.newKeySet();
+    private volatile boolean isSpoiled;
+    private final Set<Long> spoiledTables = ConcurrentHashMap.newKeySet();
     /** The version of the last DDL statement on this mirror that has created or fenced a table. */
     private final Map<Long, Long> changedIn = new ConcurrentHashMap<>();
 
@@ -97,14 +98,31 @@ public final class MirrorVersion {
         retired = true;
     }
 
-    /** Records tables whose objects may still show a DDL statement that was undone. */
+    /**
+     * Retires the mirror because H2 has run a DDL statement on it that has not committed. Open transactions leave it too, if they can.
+     *
+     * @param tables those that H2 has begun to change
+     */
     public void spoil(Collection<Long> tables) {
-        spoiled.addAll(tables);
+        spoiledTables.addAll(tables);
+        isSpoiled = true;
+        retired = true;
     }
 
-    /** Returns whether the objects of a table may not fit its keys, although the catalog has the version of the mirror. */
+    /** Returns whether the objects may differ from the catalog of this version. */
+    public boolean isSpoiled() {
+        return isSpoiled;
+    }
+
+    /** Returns whether a session that cannot leave the mirror must not use this table. */
     public boolean isSpoiled(long table) {
-        return retired && spoiled.contains(table);
+        return isSpoiled && spoiledTables.contains(table);
+    }
+
+    /** Returns the tables that DDL statements have changed after a version and up to now. Null means that they are unknown. */
+    public Set<Long> changedAfter(long version) {
+        return transactions.read(reader ->
+                CatalogVersion.of(reader.peekAll(versionKey).get(0)).touchedSince(version, reader, databaseId));
     }
 
     /** Reads the newest version before the mirror loads the catalog. */

@@ -146,7 +146,7 @@ public final class SchemaChange {
      * @param lockTimeoutMs how long to wait for transactions that are committing
      */
     public void fence(long table, long lockTimeoutMs) {
-        if (!announce(table)) {
+        if (!announce(Set.of(table))) {
             return;
         }
         guardedKey = mirror.keySpace()
@@ -166,25 +166,29 @@ public final class SchemaChange {
     }
 
     /**
-     * Like {@link #fence}, but does not raise the fence if a transaction of another process has locked rows of the
+     * Like {@link #fence}, but does not raise a fence if a transaction of another process has locked rows of its
      * table. The caller must then withdraw this DDL statement.
      *
-     * @return a locked key, or null if the table is fenced
+     * @return a locked key, or null if the tables are fenced
      */
-    public byte[] fenceUnlessLocked(long table, long lockTimeoutMs) {
-        byte[] lockedKey = announce(table)
-                ? mirror.keySpace()
-                        .raiseFenceUnlessLocked(CatalogKeys.tablePrefix(mirror.databaseId(), table), lockTimeoutMs)
-                : null;
-        if (lockedKey != null) {
-            tables.remove(table);
+    public byte[] fenceUnlessLocked(Set<Long> more, long lockTimeoutMs) {
+        if (!announce(more)) {
+            return null;
         }
-        return lockedKey;
+        for (long table : more) {
+            byte[] lockedKey = mirror.keySpace()
+                    .raiseFenceUnlessLocked(CatalogKeys.tablePrefix(mirror.databaseId(), table), lockTimeoutMs);
+            if (lockedKey != null) {
+                tables.removeAll(more);
+                return lockedKey;
+            }
+        }
+        return null;
     }
 
-    /** Adds a table to the announcement. Returns false if the announcement contains it already. */
-    private boolean announce(long table) {
-        if (!tables.add(table)) {
+    /** Adds tables to the announcement. Returns false if the announcement contains them already. */
+    private boolean announce(Set<Long> more) {
+        if (!tables.addAll(more)) {
             return false;
         }
         replaceAnnouncement();

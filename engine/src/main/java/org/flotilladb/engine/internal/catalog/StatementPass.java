@@ -51,8 +51,9 @@ public final class StatementPass {
         if (pass == null || pass.defines()) {
             return;
         }
+        boolean wasSpoiled = catalogVersion.isSpoiled();
         pass.becomeDefinition(session.getLockTimeout());
-        if (catalogVersion.number() != passedAtVersion) {
+        if (catalogVersion.number() != passedAtVersion || catalogVersion.isSpoiled() != wasSpoiled) {
             throw new KeySpaceException(
                     FailureKind.STALE_SCHEMA,
                     "another session of this process has changed the catalog since this statement began");

@@ -75,6 +75,16 @@ public final class TableLock {
         }
     }
 
+    /** Like {@link #acquire} for exclusive access, but returns false instead of waiting. */
+    public synchronized boolean tryAcquireExclusively(SessionLocal session) {
+        boolean isFree = free(session, true);
+        if (isFree) {
+            holders.put(session, true);
+            exclusive = session;
+        }
+        return isFree;
+    }
+
     private static long nowMs() {
         return System.nanoTime() / 1_000_000L;
     }
@@ -108,6 +118,11 @@ public final class TableLock {
             return false;
         }
         return !alone || holders.isEmpty() || (holders.size() == 1 && holders.containsKey(session));
+    }
+
+    /** Gives the shared lock of a session to the session that continues its transaction. */
+    public synchronized void handOver(SessionLocal from, SessionLocal to) {
+        holders.put(to, holders.remove(from));
     }
 
     public synchronized void release(SessionLocal session) {

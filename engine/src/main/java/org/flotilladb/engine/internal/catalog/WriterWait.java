@@ -42,6 +42,11 @@ public final class WriterWait {
         }
     }
 
+    /** Lets the timeout start again with the next attempt. */
+    void restart() {
+        catalogVersion = -1;
+    }
+
     /** Whether the statement continues to wait for other transactions. */
     boolean lasts() {
         return nowMs() < endMs;

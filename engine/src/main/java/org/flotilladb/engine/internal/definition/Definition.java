@@ -282,4 +282,23 @@ public final class Definition {
         String kind = type >= 0 && type < KINDS.size() ? KINDS.get(type) : "object";
         return kind + " " + (name == null ? sql : name) + (owner == null ? "" : " of " + owner);
     }
+
+    /** Compares two texts that H2 has written, without the selectivities. Each process sets these from its statistics. */
+    public static boolean areSame(String one, String other) {
+        SqlToken ofOne = afterSelectivity(one, 0);
+        SqlToken ofOther = afterSelectivity(other, 0);
+        while (!ofOne.text().isEmpty() && ofOne.text().equals(ofOther.text())) {
+            ofOne = afterSelectivity(one, ofOne.end());
+            ofOther = afterSelectivity(other, ofOther.end());
+        }
+        return ofOne.text().equals(ofOther.text());
+    }
+
+    /** H2 quotes all names, so the word is a keyword. */
+    private static SqlToken afterSelectivity(String sql, int position) {
+        SqlToken token = SqlToken.code(sql, position);
+        return token.is("SELECTIVITY")
+                ? SqlToken.code(sql, SqlToken.code(sql, token.end()).end())
+                : token;
+    }
 }

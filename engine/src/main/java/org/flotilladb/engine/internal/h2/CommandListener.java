@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.sql.SQLException;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -36,6 +37,7 @@ public final class CommandListener implements DatabaseEventListener {
 
     private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
     private final Consumer<Prepared> withHistory;
+    private final BiConsumer<SessionLocal, Boolean> afterFailedDefinition;
     private volatile boolean outOfMemory;
     /** The modification number of the catalog whose views are detached. */
     private volatile long detachedAt = -1;
@@ -43,8 +45,13 @@ public final class CommandListener implements DatabaseEventListener {
     /**
      * @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null
      * @param withHistory called with each new plan that reads the past, and again when H2 may have planned more of it
+     * @param afterFailedDefinition called when a DDL statement has begun and not succeeded, with whether it is a part of another one
      */
-    public CommandListener(BiFunction<SessionLocal, Prepared, Runnable> beforeNested, Consumer<Prepared> withHistory) {
+    public CommandListener(
+            BiFunction<SessionLocal, Prepared, Runnable> beforeNested,
+            Consumer<Prepared> withHistory,
+            BiConsumer<SessionLocal, Boolean> afterFailedDefinition) {
+        this.afterFailedDefinition = afterFailedDefinition;
         this.withHistory = withHistory;
         this.beforeNested = beforeNested;
     }
@@ -101,6 +108,7 @@ public final class CommandListener implements DatabaseEventListener {
         Prepared statement = CommandTree.first(command);
         PreparedPlans.release(statement);
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
+        watchDefinition(session, running);
         passHistory(running);
         chooseStreams(session, running);
         if (running.statement() instanceof DefineCommand || statement instanceof ExecuteImmediate) {
@@ -127,6 +135,16 @@ public final class CommandListener implements DatabaseEventListener {
         }
         if (running.isNested()) {
             running.alsoOnEnd(beforeNested.apply(session, running.statement()));
+        }
+    }
+
+    private void watchDefinition(SessionLocal session, RunningCommand running) {
+        if (running.statement() instanceof DefineCommand) {
+            running.alsoOnEnd(() -> {
+                if (!running.hasSucceeded) {
+                    afterFailedDefinition.accept(session, running.isPartOfDefinition());
+                }
+            });
         }
     }
 
@@ -181,7 +199,7 @@ public final class CommandListener implements DatabaseEventListener {
     }
 
     /** H2 would run the computed statement without a command, so it would be missing on the stack. */
-    private static long runComputed(SessionLocal session, Prepared immediate) {
+    private long runComputed(SessionLocal session, Prepared immediate) {
         String text = ((Expression) H2Fields.COMPUTED_TEXT.get(immediate))
                 .getValue(session)
                 .getString();
@@ -194,6 +212,7 @@ public final class CommandListener implements DatabaseEventListener {
             throw DbException.get(ErrorCode.SYNTAX_ERROR_2, text, "<not a query>");
         }
         return RunningCommand.run(session, computed, () -> {
+            watchDefinition(session, RunningCommand.innermost());
             chooseStreams(session, RunningCommand.innermost());
             RunningCommand.innermost().alsoOnEnd(ConstraintIndexes.resolve(session, computed));
             return computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update();

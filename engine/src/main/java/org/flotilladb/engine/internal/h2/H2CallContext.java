@@ -2,12 +2,14 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.Set;
 import java.util.function.Predicate;
+import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterDomain;
 import org.h2.command.ddl.AlterSequence;
 import org.h2.command.ddl.AlterTableAlterColumn;
 import org.h2.command.ddl.Analyze;
 import org.h2.command.ddl.CreateMaterializedView;
+import org.h2.command.ddl.CreateTable;
 import org.h2.command.ddl.DefineCommand;
 import org.h2.command.ddl.DropDatabase;
 import org.h2.command.ddl.DropDomain;
@@ -17,10 +19,11 @@ import org.h2.command.ddl.DropTable;
 import org.h2.command.ddl.DropTrigger;
 import org.h2.command.ddl.TruncateTable;
 import org.h2.engine.SessionLocal;
+import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
 
 /**
- * Tells the tables on whose behalf H2 calls them, from the statements that the thread runs ({@link RunningCommand}). Two questions
+ * Tells the tables on whose behalf H2 calls them, from the statements that the thread runs ({@link RunningCommand}). Three questions
  * concern work that is no statement, and need the call stack. Stateless.
  */
 public final class H2CallContext {
@@ -50,6 +53,11 @@ public final class H2CallContext {
     public static boolean concernsLocalTable() {
         return isCalledBy(frame -> frame.getDeclaringClass() == TemporaryTableCopier.class
                 || (frame.getDeclaringClass() == SessionLocal.class && LOCAL_TABLES.contains(frame.getMethodName())));
+    }
+
+    /** A Java function runs. H2 calls a deterministic one with constant arguments while it parses a statement, so no command shows this. */
+    public static boolean runsFunction() {
+        return isCalledBy(frame -> frame.getDeclaringClass() == FunctionAlias.JavaMethod.class);
     }
 
     /** The search ends at the driver, because the stack of an application is deep. The name of a method costs more than its class. */
@@ -87,6 +95,13 @@ public final class H2CallContext {
         return RunningCommand.any(Analyze.class::isInstance);
     }
 
+    /** ANALYZE, or ALTER COLUMN ... SELECTIVITY. */
+    public static boolean setsSelectivity() {
+        return analyzes()
+                || RunningCommand.any(
+                        statement -> statement.getType() == CommandInterface.ALTER_TABLE_ALTER_COLUMN_SELECTIVITY);
+    }
+
     /** A statement after which rows must be written in another way. */
     public static boolean changesDefinition() {
         return inside() && !truncates();
@@ -106,6 +121,12 @@ public final class H2CallContext {
     public static boolean copiesTable() {
         RunningCommand running = RunningCommand.innermost();
         return running != null && running.statement() instanceof AlterTableAlterColumn;
+    }
+
+    /** CREATE TABLE itself runs, also for the copy of an ALTER TABLE. */
+    public static boolean createsTable() {
+        RunningCommand running = RunningCommand.innermost();
+        return running != null && running.statement() instanceof CreateTable;
     }
 
     /** ALTER TABLE for columns, or one of its own statements. */

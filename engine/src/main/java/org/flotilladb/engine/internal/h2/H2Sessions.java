@@ -1,12 +1,18 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.VarHandle;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
+import org.h2.jdbc.JdbcSavepoint;
+import org.h2.mvstore.db.MVTable;
 import org.h2.schema.Sequence;
 import org.h2.store.LobStorageInterface;
 import org.h2.table.Table;
@@ -14,6 +20,8 @@ import org.h2.value.Value;
 
 /** The private state of H2's sessions, databases and sequences. Stateless. */
 public final class H2Sessions {
+    private static final VarHandle LOCKED_TABLES = H2Fields.LOCKED_TABLES.handle(SessionLocal.class);
+
     private H2Sessions() {}
 
     /** The session of a connection of H2, such as the one that a SQL function receives. */
@@ -38,6 +46,42 @@ public final class H2Sessions {
 
     public static void setEndsWithTransaction(SessionLocal session, boolean value) {
         H2Fields.ENDS_WITH_TRANSACTION.set(session, value);
+    }
+
+    /** Whether the open transaction has changed or locked a temporary table, whose rows only this database of H2 has. */
+    public static boolean hasWrittenTemporaryTable(SessionLocal session) {
+        for (Object table : (List<?>) LOCKED_TABLES.get(session)) {
+            if (table instanceof MVTable) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The names of the savepoints, from the last to the first. */
+    static List<String> savepointsFromLast(SessionLocal session) {
+        Map<?, ?> savepoints = (Map<?, ?>) H2Fields.SAVEPOINTS.get(session);
+        return savepoints == null
+                ? List.of()
+                : savepoints.keySet().stream()
+                        .map(String.class::cast)
+                        .sorted(Comparator.comparingLong(
+                                name -> -(Long) H2Fields.SAVEPOINT_POSITION.get(savepoints.get(name))))
+                        .toList();
+    }
+
+    /** Lets a connection that continues a transaction keep its CURRENT_TIMESTAMP, and give new savepoints other numbers. */
+    public static void continueTransaction(JdbcConnection from, JdbcConnection to) {
+        H2Fields.TRANSACTION_TIME.set(to.getSession(), H2Fields.TRANSACTION_TIME.get(from.getSession()));
+        H2Fields.NEXT_SAVEPOINT.set(to, H2Fields.NEXT_SAVEPOINT.get(from));
+    }
+
+    /** A savepoint of JDBC runs on the connection that has set it, whose transaction may have moved to another one. */
+    public static void rollback(JdbcConnection connection, Savepoint savepoint) throws SQLException {
+        if (savepoint instanceof JdbcSavepoint && H2Fields.SAVEPOINT_CONNECTION.get(savepoint) != null) {
+            H2Fields.SAVEPOINT_CONNECTION.set(savepoint, connection);
+        }
+        connection.rollback(savepoint);
     }
 
     public static Table catalogTable(Database database) {

@@ -3,7 +3,10 @@ package org.flotilladb.engine.internal.h2;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.AlterTableAddConstraint;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
@@ -59,6 +62,15 @@ public final class H2Statements {
         return (Query) H2Fields.TABLE_QUERY.get(createTable);
     }
 
+    /** Null if H2 generates the name. */
+    public static String indexName(Prepared createIndex) {
+        return (String) H2Fields.INDEX_NAME.get(createIndex);
+    }
+
+    public static String sequenceName(Prepared createSequence) {
+        return (String) H2Fields.SEQUENCE_NAME.get(createSequence);
+    }
+
     public static boolean hasIfExists(Prepared drop) {
         return H2Fields.IF_EXISTS.isSet(drop);
     }
@@ -97,6 +109,20 @@ public final class H2Statements {
                         .resolveTableOrView(alterColumn.getSession(), (String) H2Fields.TABLE_NAME.get(alterColumn)),
                 (Column) H2Fields.CHANGED_COLUMN.get(alterColumn),
                 H2Fields.COLUMN_USING.get(alterColumn) != null);
+    }
+
+    /** The constraints and indexes that a statement adds together with its columns. */
+    public static List<?> addedConstraints(Prepared withColumns) {
+        List<?> commands = (List<?>) H2Fields.ADDED_CONSTRAINTS.get(withColumns);
+        return commands == null ? List.of() : commands;
+    }
+
+    /** The constraints that an ALTER TABLE has added with its columns, and with NOCHECK. */
+    public static Set<String> uncheckedConstraints(Prepared alterColumn) {
+        return addedConstraints(alterColumn).stream()
+                .filter(each -> each instanceof AlterTableAddConstraint && !H2Fields.CHECKS_ROWS.isSet(each))
+                .map(each -> ((AlterTableAddConstraint) each).getConstraintName())
+                .collect(Collectors.toSet());
     }
 
     /** The caller must store both objects again, or drop them. */

@@ -19,6 +19,7 @@ import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.command.Command;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTable;
+import org.h2.command.ddl.DefineCommand;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
@@ -63,6 +64,8 @@ public final class RunningCommand {
 
     /** H2 reuses the results that the session has computed since it got this modification number. */
     private long dataId;
+
+    boolean hasSucceeded;
 
     private boolean hasRead;
     private List<Table> written = List.of();
@@ -162,7 +165,9 @@ public final class RunningCommand {
     public static <T> T run(SessionLocal session, Prepared statement, Supplier<T> work) {
         RunningCommand running = begin(session, statement, null, null);
         try {
-            return work.get();
+            T result = work.get();
+            running.hasSucceeded = true;
+            return result;
         } finally {
             running.end();
         }
@@ -259,6 +264,11 @@ public final class RunningCommand {
             }
         }
         return false;
+    }
+
+    /** Returns whether a DDL statement of the same call has caused this one. */
+    boolean isPartOfDefinition() {
+        return isNested() && (outer.statement instanceof DefineCommand || outer.isPartOfDefinition());
     }
 
     public Prepared statement() {
@@ -463,6 +473,7 @@ public final class RunningCommand {
     }
 
     void succeeded() {
+        hasSucceeded = true;
         if (outer != null && outer.defersCommit) {
             session.setAutoCommit(false);
         }

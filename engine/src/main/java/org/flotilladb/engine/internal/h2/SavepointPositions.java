@@ -1,6 +1,9 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.Map;
 import org.flotilladb.engine.ShortcutProbe;
 import org.h2.engine.SessionLocal;
 import org.h2.mvstore.tx.Transaction;
@@ -95,6 +98,30 @@ public final class SavepointPositions {
         map.put(sessionId, serial << SERIAL_SHIFT | count);
         count++;
         sharedBy = step;
+    }
+
+    /**
+     * Gives a new transaction of H2 the savepoints of another one, which must not be used afterwards.
+     *
+     * @param end the present buffer position
+     */
+    public void takeSavepoints(SavepointPositions former, SessionLocal from, SessionLocal to, long end) {
+        boolean hasWritten = from.hasPendingTransaction();
+        // H2 tells the position of a savepoint only after a rollback to it.
+        Deque<Map.Entry<String, Long>> positions = new ArrayDeque<>();
+        for (String name : H2Sessions.savepointsFromLast(from)) {
+            from.rollbackToSavepoint(name);
+            positions.addFirst(Map.entry(name, former.end(0)));
+        }
+        for (Map.Entry<String, Long> savepoint : positions) {
+            if (savepoint.getValue() > 0) {
+                wrote(to, savepoint.getValue(), null);
+            }
+            to.addSavepoint(savepoint.getKey());
+        }
+        if (hasWritten) {
+            wrote(to, end, null);
+        }
     }
 
     /** Whether the numbers are worth saving. Until then, a function can roll back to a savepoint that it has set for an earlier row. */

@@ -146,20 +146,31 @@ public final class StatementEffects {
         return action != ConstraintActionType.RESTRICT && action != ConstraintActionType.NO_ACTION;
     }
 
-    /** The expression of a generated column is its default. */
     private static List<Expression> expressions(Table table) {
         List<Expression> all = new ArrayList<>();
         table.getConstraints().forEach(constraint -> all.add(constraint.getExpression()));
         for (Column column : table.getColumns()) {
-            all.add(column.getEffectiveDefaultExpression());
+            all.addAll(expressionsOfInsert(column));
             all.add(column.getEffectiveOnUpdateExpression());
-            for (Domain domain = column.getDomain(); domain != null; domain = domain.getDomain()) {
-                if (domain.getConstraints() != null) {
-                    domain.getConstraints().forEach(constraint -> all.add(constraint.getExpression()));
-                }
+        }
+        return all;
+    }
+
+    /** The expression of a generated column is its default. */
+    private static List<Expression> expressionsOfInsert(Column column) {
+        List<Expression> all = new ArrayList<>();
+        all.add(column.getEffectiveDefaultExpression());
+        for (Domain domain = column.getDomain(); domain != null; domain = domain.getDomain()) {
+            if (domain.getConstraints() != null) {
+                domain.getConstraints().forEach(constraint -> all.add(constraint.getExpression()));
             }
         }
         return all;
+    }
+
+    /** Returns whether the default of a column or a constraint of its domain has an effect, or can read a table. */
+    public static boolean runsCode(Column column) {
+        return expressionsOfInsert(column).stream().anyMatch(StatementEffects::runsCode);
     }
 
     private static boolean runsCode(Expression stored) {

@@ -46,11 +46,15 @@ public final class CatalogMirror extends MirrorContext {
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
     private final CommandListener commands = new CommandListener(
             (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement),
-            HistoryTable::install);
+            HistoryTable::install,
+            (session, isPart) -> state(session).definitionFailed(isPart));
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;
     private MirrorCatalog catalog;
+
+    /** Whether the mirror serves one DDL statement, whose thread alone uses this field. */
+    private boolean isPrivate;
 
     private CatalogMirror(FlotillaDatabase owner) {
         super(new MirrorVersion(owner.transactions(), owner.id()), owner.tableResources(), owner.lobs());
@@ -163,6 +167,14 @@ public final class CatalogMirror extends MirrorContext {
         return owner;
     }
 
+    boolean isPrivate() {
+        return isPrivate;
+    }
+
+    void setPrivate(boolean servesOneStatement) {
+        isPrivate = servesOneStatement;
+    }
+
     public MirrorCatalog catalog() {
         return catalog;
     }
@@ -173,16 +185,7 @@ public final class CatalogMirror extends MirrorContext {
 
     @Override
     public List<String> catalogCommits(KeyTransaction transaction) {
-        boolean isVerified = false;
-        try {
-            List<String> droppedUsers = catalog.commits(transaction);
-            isVerified = true;
-            return droppedUsers;
-        } finally {
-            if (!isVerified) {
-                transaction.rollback();
-            }
-        }
+        return catalog.commits(transaction);
     }
 
     public JobRegistry jobs() {

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -205,6 +206,10 @@ public final class CatalogTable extends KeySpaceTable {
         if (isSequence(newRow) && (bySystem ? !H2CallContext.inside() : H2CallContext.givesValue())) {
             positionMoved(session, id(newRow));
             session.getDatabase().getNextModificationDataId();
+            return;
+        }
+        if (!isSequence(newRow) && Definition.areSame(sql(oldRow), sql(newRow)) && !H2CallContext.setsSelectivity()) {
+            // A statement that writes no other row has changed nothing, and needs neither a fence nor a new version.
             return;
         }
         change(session, newRow);

@@ -473,7 +473,17 @@ public final class FlotillaDatabase implements SqlDatabase {
         CatalogMirror known = mirror(user, null);
         CatalogMirror own = openMirror(user, Map.of());
         DatabaseSettings.copy(known, own);
+        own.setPrivate(true);
         return own;
+    }
+
+    /** Lets a job or a private mirror continue the sequences where the sessions of this process have stopped, and not after their blocks. */
+    public synchronized void returnUnusedValues() {
+        CatalogMirror known = mirror;
+        if (known != null && !known.closedByH2()) {
+            known.retire();
+            known.sequences().returnUnusedValues();
+        }
     }
 
     /**
@@ -482,18 +492,16 @@ public final class FlotillaDatabase implements SqlDatabase {
      * private mirror is retired. Does nothing for the shared mirror.
      */
     public void publish(CatalogMirror own) {
-        if (own != mirror && !own.retired()) {
+        if (own.isPrivate()) {
             publishPrivate(own);
         }
     }
 
     private synchronized void publishPrivate(CatalogMirror own) {
         CatalogMirror known = mirror;
-        if (own == known || own.retired()) {
-            return;
-        }
+        own.setPrivate(false);
         boolean newer = known != null && known.version() < own.version();
-        if (!closed && newer && canReplace(known, own)) {
+        if (!closed && newer && !own.retired() && canReplace(known, own)) {
             mirror = own;
             known.retire();
             known.closeIfUnused();

@@ -483,6 +483,11 @@ public final class SequenceBlocks {
         return handOver.takeUnused(ownPasses);
     }
 
+    /** Like {@link #takeUnused}, but returns the values to the key space. */
+    public synchronized void returnUnusedValues() {
+        handOver.takeUnused(0).values().forEach(block -> supply.returnValues(block.start, block));
+    }
+
     /** See {@link BlockHandOver#returnAll}. */
     public synchronized void returnAll() {
         handOver.returnAll();

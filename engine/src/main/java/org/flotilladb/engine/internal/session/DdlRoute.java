@@ -26,11 +26,13 @@ import org.h2.message.DbException;
  *       ends before the change and continues with step 2.
  *   <li>The session commits its transaction, as H2 would, and locks the catalog in the key space. Here it waits for DDL
  *       statements of other processes. No other statement waits for it meanwhile.
- *   <li>If no other statement runs on the shared mirror, the DDL statement runs there. This is the fastest way, but
- *       other statements wait until it has ended. So it ends before its first change if it would have to wait for a
- *       table or to copy many rows, and continues with step 4.
+ *   <li>If no other statement runs on the shared mirror, and its open transactions could leave it, the DDL statement runs
+ *       there. This is the fastest way, but other statements wait until it has ended. So it ends before its first change
+ *       if it would have to wait for a table or to copy many rows, and continues with step 4.
  *   <li>Otherwise it runs on a private mirror, which {@link FlotillaDatabase#publish} makes the shared one at the
  *       commit.
+ *   <li>The first attempt is a {@link DdlStatement#isTrial trial}. If it cannot commit because the rows of its tables have
+ *       changed or are locked, it is undone, and the statement continues with step 2.
  *   <li>If a transaction of another process has locked rows of the table, or of the parent of a new foreign key, the
  *       statement is undone, waits for this transaction, and continues with step 2 ({@link WriterWait}).
  *   <li>If the statement needs the rows of a large table, it ends and continues as a job ({@link OnlineChanges}).
@@ -65,14 +67,15 @@ final class DdlRoute {
     }
 
     /**
-     * Called before each attempt. Waits for a job that the last attempt has met, or runs the statement as a job.
+     * Called before each attempt. Waits for a job that the last attempt has met, or runs the statement as a job or as a dry run.
      *
      * @return whether a job has completed the statement
      */
     boolean runsAsJob() throws SQLException {
         long awaited = statement.takeAwaitedJob();
         boolean isJob = statement.takeWishForJob();
-        if (awaited == 0 && !isJob) {
+        boolean isDryRun = statement.takeWishForDryRun();
+        if (awaited == 0 && !isJob && !isDryRun) {
             return false;
         }
         if (awaited == 0 && connection.isTransactionOpen()) {
@@ -84,10 +87,15 @@ final class DdlRoute {
             changes = new OnlineChanges(database, Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS));
         }
         try {
+            returnUnusedValues();
             if (isJob) {
                 return changes.run(sql, h2);
             }
-            changes.await(awaited, h2);
+            if (awaited != 0) {
+                changes.await(awaited, h2);
+            } else if (!changes.acceptsRows(sql, h2)) {
+                statement.dryRunFailed();
+            }
             return false;
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
@@ -99,14 +107,18 @@ final class DdlRoute {
     /** Passes the gate of the mirror on which the statement runs. The session moves to this mirror. */
     DdlGate.Pass enter() throws SQLException {
         statement.attemptBegins();
+        boolean open = connection.isTransactionOpen();
+        DdlKind kind = statement.kind();
         if (statement.onlyLooks()) {
+            if (open && kind == DdlKind.SINGLE) {
+                // The transaction may keep the session on an outdated mirror.
+                connection.commit();
+            }
             return connection
                     .mirror()
                     .gate()
                     .enter(connection.state().inTransaction(), connection.session()::checkCanceled);
         }
-        boolean open = connection.isTransactionOpen();
-        DdlKind kind = statement.kind();
         if (statement.needsSharedMirror() || (open && kind == DdlKind.SCRIPT)) {
             return define();
         }
@@ -123,7 +135,7 @@ final class DdlRoute {
             DdlGate.Pass pass = enterAlone(lock);
             if (lock != null) {
                 connection.state().prepareDdl(lock);
-                statement.setRepeatable();
+                statement.setRepeatable(!connection.mirror().isDryRun());
             }
             done = true;
             return pass;
@@ -143,12 +155,23 @@ final class DdlRoute {
         DdlGate.Pass pass = statement.needsPrivateMirror()
                 ? null
                 : connection.mirror().gate().tryDefine(DRAIN_MS);
-        if (pass != null) {
+        if (pass != null && (lock == null || !connection.mirror().isPinned())) {
             statement.setMovable(lock != null);
             return pass;
         }
+        if (pass != null) {
+            pass.leave();
+        }
+        returnUnusedValues();
         connection.moveToPrivateMirror();
         return define();
+    }
+
+    /** The rows get the same values, wherever the statement runs. */
+    private void returnUnusedValues() {
+        if (statement.namesSequences()) {
+            database.returnUnusedValues();
+        }
     }
 
     /** Locks the catalog, and moves the session to a mirror of its newest version. */

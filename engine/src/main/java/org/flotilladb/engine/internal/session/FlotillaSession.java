@@ -520,7 +520,7 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public void rollback(Savepoint savepoint) throws SQLException {
         checkOpen();
-        h2Connection().rollback(savepoint);
+        H2Sessions.rollback(h2Connection(), savepoint);
         state().statementEnds(h2Session(), true);
     }
 

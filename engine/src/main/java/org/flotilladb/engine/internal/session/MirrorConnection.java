@@ -166,7 +166,9 @@ final class MirrorConnection {
             return;
         }
         state.prepare(session);
-        if (!state.current() && !mirror.isOpenedAfter(began) && canMove()) {
+        if (!state.current()
+                && (!mirror.isOpenedAfter(began) || mirror.catalogVersion().isSpoiled())
+                && canMove()) {
             state.dropPrepared();
             moveTo(database.mirror(user, mirror));
             state.statementBegins();
@@ -190,12 +192,14 @@ final class MirrorConnection {
     void statementEnded() {
         inTransaction = mirror.closedByH2() ? inTransaction : isTransactionOpen();
         activity.setInTransaction(inTransaction);
+        state.setPinsMirror(inTransaction && !isTransactionMovable());
     }
 
     void transactionEnded() {
         inTransaction = false;
         usesTemporaries = false;
         activity.setInTransaction(false);
+        state.setPinsMirror(false);
     }
 
     /** Commits the transaction of the user. */
@@ -265,7 +269,7 @@ final class MirrorConnection {
         JdbcConnection old = h2;
         SessionLocal oldSession = session;
         enter(newest, newest.connect(user, settings));
-        copySession(oldSession);
+        copySession(oldSession, session, mirror);
         leave(oldMirror, old, oldSession);
         if (lost) {
             throw new SQLException(
@@ -290,14 +294,54 @@ final class MirrorConnection {
         database.checkLogin(user);
     }
 
-    private void copySession(SessionLocal from) throws SQLException {
-        SessionSettings.copy(from, session, mirror.sequences());
-        namedStatements.prepareAgain(session);
+    private void copySession(SessionLocal from, SessionLocal to, CatalogMirror newest) throws SQLException {
+        SessionSettings.copy(from, to, newest.sequences());
+        namedStatements.prepareAgain(to);
     }
 
     /** Returns whether no transaction of H2 is open, and all temporary tables can move. */
     boolean canMove() {
         return !session.hasPendingTransaction() && TemporaryTableCopier.canCopy(session.getLocalTempTables());
+    }
+
+    private boolean isTransactionMovable() {
+        return !usesTemporaries && state.isMovable(session);
+    }
+
+    /**
+     * Moves the open transaction to the shared mirror if a DDL statement has spoiled its own. The session has passed the gate.
+     *
+     * @return whether it has moved
+     */
+    boolean leaveSpoiledMirror() throws SQLException {
+        if (!mirror.catalogVersion().isSpoiled()
+                || mirror.closedByH2()
+                || !keepsMirror()
+                || !isTransactionMovable()
+                || !TemporaryTableCopier.canCopy(session.getLocalTempTables())) {
+            return false;
+        }
+        CatalogMirror newest = database.mirror(user, mirror);
+        database.checkNotDropped(user);
+        JdbcConnection next = connect(newest);
+        SessionLocal nextSession = (SessionLocal) next.getSession();
+        boolean hasMoved = false;
+        try {
+            if (copyTemporaryTables(session, nextSession)) {
+                copySession(session, nextSession, newest);
+                H2Sessions.continueTransaction(h2, next);
+                hasMoved = newest.state(nextSession).takeOver(state, session, nextSession);
+            }
+        } finally {
+            if (!hasMoved) {
+                discard(newest, next);
+            }
+        }
+        if (hasMoved) {
+
+            switchTo(newest, next);
+        }
+        return hasMoved;
     }
 
     /** Moves to a mirror of this version of the catalog. The caller has locked the catalog. */
@@ -326,39 +370,51 @@ final class MirrorConnection {
             return;
         }
         database.checkNotDropped(user);
-        JdbcConnection old = h2;
-        SessionLocal oldSession = session;
-        CatalogMirror oldMirror = mirror;
-        // H2 applies the settings of the URL to the whole database. Other sessions may have changed them with SET.
-        DatabaseSettings current = DatabaseSettings.of(newest.database());
-        JdbcConnection next = newest.connect(user, settings);
-        current.applyTo(newest.database());
-        boolean fits = copyTemporaryTables(oldSession, (SessionLocal) next.getSession());
+        JdbcConnection next = connect(newest);
+        boolean fits = copyTemporaryTables(session, (SessionLocal) next.getSession());
         if (!fits) {
-            SessionLocal unused = (SessionLocal) next.getSession();
-            boolean isAdmin = unused.getUser().isAdmin();
-            CatalogMirror.closeConnection(next);
-            newest.forget(unused);
+            boolean isAdmin = ((SessionLocal) next.getSession()).getUser().isAdmin();
+            discard(newest, next);
             if (isAdmin) {
                 // The session stays on the old mirror, where it can read and drop its temporary tables.
                 return;
             }
             // On the old mirror, the user would keep its rights after a REVOKE.
-            next = newest.connect(user, settings);
-            current.applyTo(newest.database());
+            next = connect(newest);
         }
-        // Later calls of the old session come from H2, when it closes the session.
-        oldMirror.state(oldSession).pass().passes(null, null);
-        enter(newest, next);
-        copySession(oldSession);
-        earlier.add(() -> leave(oldMirror, old, oldSession));
-
+        SessionLocal oldSession = session;
+        switchTo(newest, next);
+        copySession(oldSession, session, mirror);
         if (!fits) {
             throw new SQLException(
                     "The temporary tables of this session were dropped, because they need an object or a right that no longer"
                             + " exists: create them again.",
                     "55000");
         }
+    }
+
+    private JdbcConnection connect(CatalogMirror other) throws SQLException {
+        // H2 applies the settings of the URL to the whole database. Other sessions may have changed them with SET.
+        DatabaseSettings current = DatabaseSettings.of(other.database());
+        JdbcConnection next = other.connect(user, settings);
+        current.applyTo(other.database());
+        return next;
+    }
+
+    private static void discard(CatalogMirror other, JdbcConnection unused) {
+        SessionLocal unusedSession = (SessionLocal) unused.getSession();
+        CatalogMirror.closeConnection(unused);
+        other.forget(unusedSession);
+    }
+
+    private void switchTo(CatalogMirror newest, JdbcConnection next) {
+        JdbcConnection old = h2;
+        SessionLocal oldSession = session;
+        CatalogMirror oldMirror = mirror;
+        // Later calls of the old session come from H2, when it closes the session.
+        state.pass().passes(null, null);
+        enter(newest, next);
+        earlier.add(() -> leave(oldMirror, old, oldSession));
     }
 
     private static boolean copyTemporaryTables(SessionLocal from, SessionLocal to) {

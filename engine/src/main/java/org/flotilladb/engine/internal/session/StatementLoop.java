@@ -354,7 +354,12 @@ final class StatementLoop<T> {
         runner.setTransactional(locksAsItReads);
         T result = runner.run(sql, known, work, attempt.single && failures == 0);
         attempt.state.confirm();
-        attempt.state.statementEnds(h2(), true);
+        try {
+            attempt.state.statementEnds(h2(), true);
+        } catch (DbException e) {
+            // The commit of a DDL statement may be followed by another attempt.
+            throw e.getSQLException();
+        }
         if (description.kind() == Kind.OTHER && !state().inTransaction() && TransactionModes.hasSavepoints(h2())) {
             // A savepoint belongs to H2's session, so a transaction must keep the session on this mirror.
             state().transaction(h2());
@@ -369,10 +374,23 @@ final class StatementLoop<T> {
     /** Passes the gate of the current mirror, or of the one that the route of a DDL statement selects. */
     private DdlGate.Pass enterGate() throws SQLException {
         try {
-            DdlGate.Pass pass =
-                    route != null ? route.enter() : mirror().gate().enter(state().inTransaction(), h2()::checkCanceled);
-            state().pass().passes(pass, route == null ? null : route.statement());
-            return pass;
+            while (true) {
+                DdlGate.Pass pass = route != null
+                        ? route.enter()
+                        : mirror().gate().enter(state().inTransaction(), h2()::checkCanceled);
+                boolean stays = false;
+                try {
+                    stays = !connection.leaveSpoiledMirror();
+                } finally {
+                    if (!stays) {
+                        pass.leave();
+                    }
+                }
+                if (stays) {
+                    state().pass().passes(pass, route == null ? null : route.statement());
+                    return pass;
+                }
+            }
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         }

@@ -25,7 +25,6 @@ import org.h2.command.ddl.DropTrigger;
 import org.h2.command.ddl.DropUser;
 import org.h2.command.ddl.DropView;
 import org.h2.command.ddl.TruncateTable;
-import org.h2.schema.Schema;
 import org.h2.table.Table;
 
 /** The kinds of statements that may change the catalog. The kind determines how such a statement is run. */
@@ -81,10 +80,32 @@ public enum DdlKind {
         return looksFirst ? CONDITIONAL : SINGLE;
     }
 
+    /**
+     * Returns whether H2 may reject a statement for the name of its object, which it does before it changes anything. Applications that
+     * run such statements at each start then need no new mirror for each.
+     */
+    static boolean looksFirst(DefineCommand statement) {
+        if (statement instanceof CreateTable) {
+            return exists(statement, H2Statements.tableData(statement));
+        } else if (statement instanceof CreateSequence) {
+            return H2Statements.schema(statement).findSequence(H2Statements.sequenceName(statement)) != null;
+        } else if (statement instanceof CreateIndex) {
+            String name = H2Statements.indexName(statement);
+            return name != null && H2Statements.schema(statement).findIndex(statement.getSession(), name) != null;
+        } else if (statement instanceof AlterTableAddConstraint constraint) {
+            String name = constraint.getConstraintName();
+            return name != null && H2Statements.schema(statement).findConstraint(statement.getSession(), name) != null;
+        }
+        return DROPPED_IF_PRESENT.contains(statement.getClass());
+    }
+
+    private static boolean exists(Prepared createTable, CreateTableData table) {
+        return H2Statements.schema(createTable).resolveTableOrView(createTable.getSession(), table.tableName) != null;
+    }
+
     private static boolean createsNoSharedTable(Prepared statement, CreateTableData table) {
         if (!table.temporary && H2Statements.hasIfNotExists(statement)) {
-            Schema schema = H2Statements.schema(statement);
-            return schema.resolveTableOrView(statement.getSession(), table.tableName) != null;
+            return exists(statement, table);
         }
         // A foreign key would change the table that it refers to.
         boolean[] refers = {false};

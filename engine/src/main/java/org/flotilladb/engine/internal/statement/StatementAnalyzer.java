@@ -222,6 +222,9 @@ public final class StatementAnalyzer {
     private void definition(DefineCommand statement) {
         DdlKind kind = DdlKind.of(statement);
         defines(kind);
+        set(
+                Trait.LOOKS_FIRST,
+                (kind == DdlKind.SINGLE || statement instanceof CreateTable) && DdlKind.looksFirst(statement));
         boolean readsRows = statement instanceof AlterTable
                 || statement instanceof AlterTableAlterColumn
                 || statement instanceof CreateIndex;

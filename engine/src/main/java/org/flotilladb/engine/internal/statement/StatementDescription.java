@@ -90,6 +90,8 @@ public record StatementDescription(
         CREATES_TABLE,
         /** The new table has no table engine of the user, which could run any code. */
         USES_DEFAULT_ENGINE,
+        /** H2 may reject it for a name that exists or is missing, and has changed nothing by then. */
+        LOOKS_FIRST,
         /** ALTER TABLE ... ADD COLUMN IF NOT EXISTS. */
         ADDS_COLUMN_IF_MISSING,
         /** It may need the rows of a table, and another session could run it from its text. */

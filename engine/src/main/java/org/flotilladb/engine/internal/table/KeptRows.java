@@ -18,6 +18,7 @@ import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.H2Statements;
 import org.flotilladb.engine.internal.h2.H2Statements.ColumnChange;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -103,7 +104,7 @@ public final class KeptRows {
     }
 
     /** Whether a copy would have the same values and the same keys for a column with a new definition. */
-    private static boolean keepsValues(SessionLocal session, KeySpaceTable original, Column next) {
+    static boolean keepsValues(SessionLocal session, KeySpaceTable original, Column next) {
         Column former = original.findColumn(next.getName());
         return former != null
                 && isWidening(former.getType(), next.getType())
@@ -155,7 +156,11 @@ public final class KeptRows {
     /** Returns null unless a new column has one valid value for all rows. The copy reports an invalid one, if there is a row. */
     private static Origin ofNew(SessionLocal session, Column column) {
         Expression expression = column.getEffectiveDefaultExpression();
-        if (column.isIdentity() || column.isGenerated() || (expression != null && !isSameForAllRows(expression))) {
+        if (column.isIdentity()
+                || column.isGenerated()
+                || (expression != null && !isSameForAllRows(expression))
+                // In a dry run all tables are empty.
+                || StatementEffects.runsCode(column)) {
             return null;
         }
         try {

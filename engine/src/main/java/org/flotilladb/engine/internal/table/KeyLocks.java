@@ -269,6 +269,13 @@ public final class KeyLocks {
         return tables;
     }
 
+    /** Takes the locks of tables from the session whose transaction continues in this one. */
+    void takeTables(KeyLocks former, SessionLocal from, SessionLocal to) {
+        former.tables.forEach(table -> table.handOver(from, to));
+        tables.addAll(former.tables);
+        former.tables.clear();
+    }
+
     void releaseTables(SessionLocal session) {
         if (tables.isEmpty()) {
             return;

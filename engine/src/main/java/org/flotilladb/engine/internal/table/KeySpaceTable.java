@@ -557,7 +557,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     /** H2 rejects a table that needs one with a higher id, because its own loader follows the ids. Ours does not. */
     @Override
     public void addDependencies(HashSet<DbObject> dependencies) {
-        if (!h2.isStarting()) {
+        if (!h2.isStarting() && !H2CallContext.createsTable()) {
             super.addDependencies(dependencies);
         }
     }

@@ -125,6 +125,11 @@ public abstract class MirrorContext implements SessionMirror {
         return observer;
     }
 
+    /** Returns whether the mirror belongs to a dry run, which has no other transactions. */
+    public boolean isDryRun() {
+        return observer != DdlObserver.NONE;
+    }
+
     public void setObserver(DdlObserver next) {
         observer = next;
     }
@@ -193,6 +198,11 @@ public abstract class MirrorContext implements SessionMirror {
     private SavepointPositions marks() {
         SavepointPositions unused = unusedMarks.poll();
         return unused == null ? new SavepointPositions(markIds.incrementAndGet()) : unused;
+    }
+
+    /** Returns whether an open transaction could not leave this mirror if a DDL statement spoiled it. */
+    public boolean isPinned() {
+        return states.values().stream().anyMatch(SessionState::pinsMirror);
     }
 
     /** Returns how many sessions of users are on this mirror. */

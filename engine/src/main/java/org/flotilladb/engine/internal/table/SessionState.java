@@ -27,6 +27,9 @@ public final class SessionState extends SessionTransaction {
     private final BatchReads batchReads = new BatchReads();
     private final TakenSequenceValues given;
 
+    /** Whether the open transaction could not move to another mirror after its last statement. */
+    private volatile boolean pinsMirror;
+
     SessionState(SessionMirror mirror, MirrorVersion catalog, SavepointPositions marks, TableNumbers numbers) {
         super(catalog, marks, numbers);
         this.mirror = mirror;
@@ -69,6 +72,24 @@ public final class SessionState extends SessionTransaction {
     public boolean attemptEnds() {
         locks.group(KeyLocks.Grouping.NONE);
         return super.attemptEnds();
+    }
+
+    /** Can be called by any thread. */
+    boolean pinsMirror() {
+        return pinsMirror;
+    }
+
+    public void setPinsMirror(boolean pins) {
+        pinsMirror = pins;
+    }
+
+    /** Like {@link #takeTransaction}, with the locks of its tables. */
+    public boolean takeOver(SessionState former, SessionLocal from, SessionLocal to) {
+        boolean isTaken = takeTransaction(former, from, to);
+        if (isTaken) {
+            locks.takeTables(former.locks, from, to);
+        }
+        return isTaken;
     }
 
     /** Called before each statement. Its reads see everything that is committed now. */

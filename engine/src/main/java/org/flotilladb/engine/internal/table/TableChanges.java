@@ -41,6 +41,10 @@ final class TableChanges {
     /** @param type the bits of {@link Trigger}; a MERGE has one for each of its actions */
     void begins(SessionLocal session, int type, Runnable triggers) {
         RunningCommand running = running(session);
+        SessionState state = table.state(session);
+        if (state.defersFences()) {
+            state.pass().ddl().trialComputesRows();
+        }
         if (running != null) {
             // The statement takes its timestamp before its triggers run, and sees what they write.
             table.transaction(session);

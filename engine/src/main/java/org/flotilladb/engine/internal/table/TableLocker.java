@@ -2,13 +2,14 @@ package org.flotilladb.engine.internal.table;
 
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
+import org.flotilladb.engine.internal.catalog.SmallTable;
 import org.flotilladb.engine.internal.catalog.TableLock;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.txn.SchemaCheck;
-import org.flotilladb.engine.keyspace.KeyBytes;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.h2.command.ddl.AlterTableAlterColumn;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
@@ -19,9 +20,6 @@ import org.h2.table.Table;
  * threads.
  */
 final class TableLocker {
-
-    /** A DDL statement that has to read a larger table runs as a job. */
-    private static final long MAX_SMALL_BYTES = 1 << 20;
 
     private final KeySpaceTable table;
     private final MirrorContext mirror;
@@ -62,8 +60,16 @@ final class TableLocker {
         if (exclusive && ddl != null && ddl.looksForColumn()) {
             return false;
         }
+        if (exclusive && !isCatalog() && H2CallContext.copiesTable()) {
+            AlterTableAlterColumn statement =
+                    (AlterTableAlterColumn) RunningCommand.of(session).statement();
+            if (ColumnChanges.skipIfUnchanged(statement, table)) {
+                return false;
+            }
+            ColumnChanges.checkExistingRows(statement);
+        }
         if (exclusive && !isCatalog()) {
-            mirror.observer().locks(table);
+            mirror.observer().locks(session, table);
             checkNoJob(session);
         }
         boolean fence =
@@ -72,11 +78,16 @@ final class TableLocker {
             if (ddl != null && ddl.takeChanceForJob() && isLarge(session)) {
                 throw ddl.continueAsJob();
             }
-            if (ddl != null && ddl.isMovable() && takesLong(session)) {
+            if (ddl != null && ddl.isMovable() && takesLong(session, ddl)) {
                 throw ddl.leaveSharedMirror();
             }
             // DDL statements lock the catalog before tables, so that they cannot form a deadlock cycle.
             h2.lockMeta(session);
+            if (ddl != null && ddl.isTrial() && !state.tableNumbers().made().contains(table.physicalId())) {
+                table.fence(session);
+                state.deferLock(session, table, () -> lockAfterTrial(session, state, ddl));
+                return false;
+            }
         }
         boolean yields = !exclusive && !state.hasWrites();
         boolean waits = !exclusive && ((yields && lock.isClaimed()) || lock.heldExclusively());
@@ -104,27 +115,25 @@ final class TableLocker {
         return false;
     }
 
+    private void lockAfterTrial(SessionLocal session, SessionState state, DdlStatement ddl) {
+        if (!lock.tryAcquireExclusively(session)) {
+            throw ddl.endTrialAndWait();
+        }
+        state.locks().tables().add(lock);
+    }
+
     /**
      * Returns whether a DDL statement would wait for other transactions, or copy many rows while other sessions wait.
      */
-    private boolean takesLong(SessionLocal session) {
-        return lock.isUsedBesides(session)
+    private boolean takesLong(SessionLocal session, DdlStatement ddl) {
+        return (!ddl.isTrial() && lock.isUsedBesides(session))
                 || (mirror.sessionCount() > 1
                         && !H2CallContext.removes()
                         && KeyRangeRemoval.areMany(session, table.transaction(session), table.prefix()));
     }
 
     private boolean isLarge(SessionLocal session) {
-        KeyCursor rows =
-                table.transaction(session).scan(table.rowsPrefix(), KeyBytes.after(table.rowsPrefix()), false, 0);
-        long sizeBytes = 0;
-        for (int count = 0; count <= DdlStatement.MAX_WRITES && sizeBytes <= MAX_SMALL_BYTES; count++) {
-            if (!rows.next()) {
-                return false;
-            }
-            sizeBytes += rows.value().length;
-        }
-        return true;
+        return SmallTable.read(table.transaction(session), mirror.databaseId(), table.physicalId()) == null;
     }
 
     /** Implements {@link KeySpaceTable#fence}. */

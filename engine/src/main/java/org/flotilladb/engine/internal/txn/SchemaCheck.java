@@ -7,6 +7,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ public final class SchemaCheck {
     private long epochBefore;
     /** The tables that DDL statements have changed since the version of the mirror. Null: perhaps all. */
     private @Nullable Set<Long> changed = Set.of();
+    /** The tables that had changed when the transaction came to this mirror from another one, and that it must not use. */
+    private Set<Long> changedBeforeMove = Set.of();
+
     /** The tables that a serializable transaction has read. */
     private final Set<StoredTable> read = Collections.newSetFromMap(new IdentityHashMap<>());
     /** The tables whose fences are checked at the commit. */
@@ -41,6 +45,29 @@ public final class SchemaCheck {
         }
 
         changed = Set.of();
+        changedBeforeMove = Set.of();
+    }
+
+    /**
+     * Continues the checks of a transaction that comes from a spoiled mirror. This mirror may show later versions of the catalog. They
+     * fit neither the rows of a snapshot nor those that the transaction has written.
+     *
+     * @return false if the tables of these versions are unknown
+     */
+    boolean continueFrom(SchemaCheck former, StatementTransaction transaction, boolean readsSnapshot) {
+        transactionBegins();
+        Set<Long> tables =
+                catalogVersion.changedAfter(readsSnapshot ? former.versionAtBegin : former.catalogVersion.number());
+        if (tables == null) {
+            return false;
+        }
+        tables.removeIf(table ->
+                !readsSnapshot && !transaction.hasPlanned(CatalogKeys.tablePrefix(catalogVersion.databaseId(), table)));
+        tables.addAll(former.changedBeforeMove);
+        changedBeforeMove = tables;
+        changed = readsSnapshot ? former.changed : Set.of();
+        epochBefore = former.epochBefore;
+        return true;
     }
 
     /** Called before a statement takes its timestamp. */
@@ -69,6 +96,7 @@ public final class SchemaCheck {
     void checkRead(StoredTable table, boolean readsSnapshot) {
         if (changed == null
                 || (!changed.isEmpty() && changed.contains(table.physicalId()))
+                || (!changedBeforeMove.isEmpty() && changedBeforeMove.contains(table.physicalId()))
                 || catalogVersion.isSpoiled(table.physicalId())) {
             throw stale(table);
         }

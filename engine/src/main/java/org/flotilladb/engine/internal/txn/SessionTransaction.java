@@ -2,11 +2,13 @@ package org.flotilladb.engine.internal.txn;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -15,6 +17,7 @@ import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -29,6 +32,7 @@ import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.command.Command;
 import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
 import org.h2.mvstore.tx.Transaction;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +91,7 @@ public abstract class SessionTransaction {
     private final SchemaCheck schema;
     private final NewestReadState newest;
     private final StatementPass pass;
-    private final RowCounts rowCounts = new RowCounts();
+    private RowCounts rowCounts = new RowCounts();
     private Staleness staleness = new Staleness();
 
     private @Nullable CommitGate gate;
@@ -146,7 +150,7 @@ public abstract class SessionTransaction {
     /** Called after a commit or rollback. */
     protected abstract void ended(SessionLocal session);
 
-    /** Called before the commit of a change of the catalog. Rolls the transaction back and throws if the new catalog would not load.
+    /** Called before the commit of a change of the catalog. Throws if the new catalog would not load.
      * Returns the names of the users that it drops. */
     protected abstract List<String> catalogCommits(StatementTransaction transaction);
 
@@ -436,7 +440,8 @@ public abstract class SessionTransaction {
         if (statementIsDue || isOther) {
             // Functions and triggers share the timestamp of a single statement, and the snapshot of the newest
             // versions.
-            boolean readsAnew = statementIsDue || catalog != null || (!single && !newest.isAllowed());
+            boolean readsAnew =
+                    catalog != null ? catalog.deferred().isEmpty() : statementIsDue || (!single && !newest.isAllowed());
             statementIsDue = false;
             if (running != null && !running.isNested()) {
                 lastCommand = running.command();
@@ -600,6 +605,10 @@ public abstract class SessionTransaction {
             use(tx);
             reads = Reads.EACH_STATEMENT;
         }
+        if (pass.ddl() != null && catalogVersion.isSpoiled()) {
+            throw new KeySpaceException(
+                    FailureKind.STALE_SCHEMA, "a DDL statement has failed since this transaction began");
+        }
         long version = StoredNumber.of(tx.lock(CatalogKeys.catalogVersion(catalogVersion.databaseId())));
         wrote(session, null);
         DdlTransaction begun = new DdlTransaction(catalogVersion, tableNumbers, version);
@@ -622,13 +631,48 @@ public abstract class SessionTransaction {
         if (fences(table)) {
             return;
         }
-        locked(session).fence(table.physicalId(), pass.ddl(), session.getLockTimeout());
-        keys().beginStatement();
+        if (catalogVersion.isSpoiled(table.physicalId())) {
+            throw SchemaCheck.stale(table);
+        }
+        DdlTransaction ddl = locked(session);
+        ddl.fence(table.physicalId(), pass.ddl(), session.getLockTimeout());
+        // All tables with deferred fences are read at one timestamp.
+        if (ddl.deferred().isEmpty()) {
+            keys().beginStatement();
+        }
+    }
+
+    /** Returns whether the statement is a trial that has left out the fence of a table. */
+    public boolean defersFences() {
+        return catalog != null && !catalog.deferred().isEmpty();
+    }
+
+    /** Lets a trial take the lock of a table in this process only together with its fence. */
+    public void deferLock(SessionLocal session, StoredTable table, Runnable lock) {
+        locked(session).deferred().addLock(table.physicalId(), lock);
+    }
+
+    /**
+     * Called when H2 has begun a DDL statement and not completed it.
+     *
+     * @param isPart whether another DDL statement has caused it, and may still succeed
+     */
+    public void definitionFailed(boolean isPart) {
+        DdlStatement ddl = pass.ddl();
+        // Without a pass, the engine runs the statement itself: to copy a temporary table.
+        if (pass.ofGate() == null || (ddl != null && ddl.onlyLooks())) {
+            return;
+        }
+        if (catalog == null) {
+            catalogVersion.spoil(Set.of());
+        } else {
+            catalog.statementFailed(isPart);
+        }
     }
 
     /** Returns whether the DDL statement of this session has fenced a table. */
     public boolean fences(StoredTable table) {
-        return table.physicalId() != 0 && catalog != null && catalog.change().fences(table.physicalId());
+        return table.physicalId() != 0 && catalog != null && catalog.fences(table.physicalId());
     }
 
     /** Retires the mirror when the current DDL statement has committed. */
@@ -636,6 +680,39 @@ public abstract class SessionTransaction {
         if (catalog != null) {
             catalog.outdatesMirror();
         }
+    }
+
+    // ---- moving to another mirror -----------------------------------------------------------------------------------
+
+    /** Returns whether all that the open transaction has done is in the key space, and not in H2's session. */
+    public boolean isMovable(SessionLocal session) {
+        return catalog == null && !session.isLazyQueryExecution() && !H2Sessions.hasWrittenTemporaryTable(session);
+    }
+
+    /**
+     * Continues the open transaction of a session on another mirror, between two of its statements.
+     *
+     * @param to the session of this object, which has no transaction
+     * @return false if that is not possible; the transaction then stays with its session
+     */
+    protected boolean takeTransaction(SessionTransaction former, SessionLocal from, SessionLocal to) {
+        former.trim();
+        if (!schema.continueFrom(former.schema, former.keys(), former.reads == Reads.SNAPSHOT)) {
+            return false;
+        }
+        synchronized (former) {
+            keys = former.keys();
+            former.enter(Phase.NONE);
+        }
+        reads = former.reads;
+        single = false;
+        rowCounts = former.rowCounts;
+        former.rowCounts = new RowCounts();
+        enter(Phase.PREPARED);
+        marks.begin();
+        follow(to);
+        marks.takeSavepoints(former.marks, from, to, keys().mark());
+        return true;
     }
 
     // ---- the end of a transaction -----------------------------------------------------------------------------------
@@ -690,7 +767,7 @@ public abstract class SessionTransaction {
             if (!commit) {
                 ending.rollback();
             } else if (ddl != null && ddl.hasChanges()) {
-                commitCatalog(ending, ddl);
+                commitCatalog(session, ending, ddl);
             } else {
                 passGate(ending);
                 commits += ending.mark() > 0 ? 1 : 0;
@@ -705,6 +782,9 @@ public abstract class SessionTransaction {
             }
             session.rollback();
             throw SqlErrorConverter.convert(e);
+        } catch (DbException e) {
+            session.rollback();
+            throw e;
         } finally {
             reportEnd(ending);
             rowCounts.end(committed);
@@ -727,8 +807,22 @@ public abstract class SessionTransaction {
         }
     }
 
-    private void commitCatalog(StatementTransaction ending, DdlTransaction ddl) {
-        List<String> droppedUsers = catalogCommits(ending);
+    private void commitCatalog(SessionLocal session, StatementTransaction ending, DdlTransaction ddl) {
+        List<String> droppedUsers;
+        boolean isPrepared = false;
+        try {
+            droppedUsers = catalogCommits(ending);
+            if (!ddl.deferred().isEmpty()) {
+                ddl.deferred()
+                        .raise(Objects.requireNonNull(pass.ddl()), ddl.change(), ending, session.getLockTimeout());
+            }
+            ddl.change().announceCommit();
+            isPrepared = true;
+        } finally {
+            if (!isPrepared) {
+                ending.rollback();
+            }
+        }
         ddl.change().complete(ending);
         commits++;
         ending.commit();

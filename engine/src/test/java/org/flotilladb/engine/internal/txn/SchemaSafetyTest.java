@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,7 +33,6 @@ import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.TransactionMode;
 import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -372,15 +370,12 @@ public class SchemaSafetyTest {
 
     @Test
     void onlyWritersOfTheTableWaitForDdl() throws Exception {
-        run(here, "CREATE ALIAS DURING FOR '" + SchemaSafetyTest.class.getName() + ".during'");
-        check(there, "SELECT COUNT(*) FROM T", "2");
         SqlSession holder = fixture.session();
         holder.setAutoCommit(false);
         run(holder, "INSERT INTO U VALUES (7, 7)");
         CountDownLatch reached = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
-        DURING.set(() -> {
-            DURING.set(null);
+        fixture.cluster.beforeEachCatalogChange(() -> {
             reached.countDown();
             try {
                 release.await();
@@ -389,7 +384,7 @@ public class SchemaSafetyTest {
             }
         });
         AtomicReference<SQLException> failure = new AtomicReference<>();
-        Thread definer = inBackground("ALTER TABLE T ADD COLUMN W INT DEFAULT DURING()", failure);
+        Thread definer = inBackground("ALTER TABLE T ADD COLUMN W INT DEFAULT 0", failure);
         reached.await();
         try {
             run(there, "SET LOCK_TIMEOUT 1");
@@ -428,26 +423,24 @@ public class SchemaSafetyTest {
         assertEquals(0, fixture.cluster.liveKeysWithPrefix(CatalogKeys.announcement(1)));
     }
 
-    private static final AtomicReference<Runnable> WITHIN_DDL = new AtomicReference<>();
-
-    public static int runOnce() {
-        Optional.ofNullable(WITHIN_DDL.getAndSet(null)).ifPresent(Runnable::run);
-        return 1;
-    }
-
     /** Liquibase runs its DDL with autocommit off. */
-    @Test
-    void ddlThatHasLostItsAnnouncementRunsAgainWithoutAutocommit() throws Exception {
-        run(here, "CREATE ALIAS ONCE FOR '" + getClass().getName() + ".runOnce'", "SET AUTOCOMMIT FALSE");
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void ddlThatHasLostItsAnnouncementRunsAgain(boolean autoCommit) throws Exception {
+        here.setAutoCommit(autoCommit);
         AutonomousTransactions other = mirror(there).catalogVersion().transactions();
-        WITHIN_DDL.set(() -> other.run(transaction -> {
+        AtomicInteger attempts = new AtomicInteger();
+        fixture.cluster.beforeEachCatalogChange(() -> other.run(transaction -> {
             assertNotNull(transaction.get(CatalogKeys.announcement(1)));
-            transaction.delete(CatalogKeys.announcement(1));
+            if (attempts.incrementAndGet() == 1) {
+                transaction.delete(CatalogKeys.announcement(1));
+            }
             return 0;
         }));
 
-        run(here, "CREATE TABLE N AS SELECT ONCE() X");
+        run(here, "CREATE TABLE N AS SELECT 1 X");
 
+        assertEquals(2, attempts.get());
         check(there, "SELECT * FROM N", "1");
     }
 
@@ -465,21 +458,18 @@ public class SchemaSafetyTest {
     }
 
     @Test
-    void ddlIsRetriedAfterItsAnnouncementWasRemoved() throws Exception {
+    void ddlRunsAgainIfRowsHaveChangedDuringItsTrial() throws Exception {
         run(here, "CREATE ALIAS DURING FOR '" + SchemaSafetyTest.class.getName() + ".during'");
-        AtomicInteger calls = new AtomicInteger();
-        var keySpace = fixture.cluster.process();
         DURING.set(() -> {
-            if (calls.incrementAndGet() == 1) {
-                KeyTransaction other =
-                        keySpace.begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, false, 1000));
-                other.delete(CatalogKeys.announcement(1));
-                other.commit();
-            }
+            DURING.set(null);
+            assertDoesNotThrow(() -> CompletableFuture.runAsync(() -> assertDoesNotThrow(
+                            () -> run(there, "INSERT INTO T VALUES (3, 3)", "UPDATE T SET V = 9 WHERE ID = 2")))
+                    .get());
         });
-        run(here, "CREATE TABLE X(ID INT PRIMARY KEY) AS SELECT DURING()");
-        assertEquals(2, calls.get());
-        check(there, "SELECT * FROM X", "0");
+
+        run(here, "ALTER TABLE T ADD COLUMN W INT DEFAULT DURING()");
+
+        check(there, "SELECT * FROM T ORDER BY ID", "1,1,0;2,9,0;3,3,0");
     }
 
     @Test
