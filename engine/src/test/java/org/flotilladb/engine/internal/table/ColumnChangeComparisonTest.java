@@ -6,17 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.StringJoiner;
 import java.util.stream.LongStream;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.Outcomes;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.StoredCatalog;
 import org.junit.jupiter.api.AfterEach;
@@ -183,7 +181,6 @@ class ColumnChangeComparisonTest {
                 define("ALTER TABLE " + oneOf("parent", "child")
                         + oneOf(" ADD " + name + " INT DEFAULT 4 FIRST", " ALTER COLUMN id SET DATA TYPE BIGINT"));
             default -> {
-                // The parent exists: a job checks such a foreign key, and H2 does not.
                 if (keep("ALTER TABLE t ADD " + name + " INT DEFAULT " + oneOf("2", "NULL")
                         + " REFERENCES parent(id)")) {
                     columns.put(name, KEYS);
@@ -257,7 +254,7 @@ class ColumnChangeComparisonTest {
         history.set(history.size() - 1, "-- " + statement);
         h2.close();
         h2 = DriverManager.getConnection("jdbc:h2:mem:");
-        history.forEach(each -> outcome(() -> rows(h2, each)));
+        history.forEach(each -> Outcomes.of(() -> Outcomes.rows(h2, each)));
         return false;
     }
 
@@ -265,40 +262,12 @@ class ColumnChangeComparisonTest {
         if (!statement.startsWith("SELECT")) {
             history.add(statement);
         }
-        String expected = outcome(() -> rows(h2, statement));
+        String expected = Outcomes.of(() -> Outcomes.rows(h2, statement));
         SqlSession session = oneOf(sessions);
-        assertEquals(expected, outcome(() -> session.execute(statement, ours -> rows(ours, statement))), statement);
-        return !expected.startsWith("error");
-    }
-
-    private interface Execution {
-        String run() throws SQLException;
-    }
-
-    /** A row may violate several constraints, which have no order. */
-    private static String outcome(Execution execution) {
-        try {
-            return execution.run();
-        } catch (SQLException e) {
-            return "error " + (e.getSQLState().startsWith("23") ? "23" : e.getSQLState());
-        }
-    }
-
-    private static String rows(Connection connection, String text) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            if (!statement.execute(text)) {
-                return statement.getUpdateCount() + " rows";
-            }
-            List<String> rows = new ArrayList<>();
-            for (ResultSet result = statement.getResultSet(); result.next(); ) {
-                StringJoiner row = new StringJoiner("|");
-                for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
-                    row.add(result.getString(i));
-                }
-                rows.add(row.toString());
-            }
-            rows.sort(null);
-            return rows.toString();
-        }
+        assertEquals(
+                expected,
+                Outcomes.of(() -> session.execute(statement, ours -> Outcomes.rows(ours, statement))),
+                statement);
+        return !Outcomes.isError(expected);
     }
 }
