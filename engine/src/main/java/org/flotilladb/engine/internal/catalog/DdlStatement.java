@@ -33,8 +33,8 @@ public final class DdlStatement {
     /** Whether the statement can be undone, to run again after other transactions. */
     private boolean repeatable;
 
-    /** False after a trial that could not commit. */
-    private boolean needsTrial = true;
+    /** False after an unfenced attempt that could not commit. */
+    private boolean defersFences = true;
 
     private boolean wantsDryRun;
     private boolean hasFailedDryRun;
@@ -108,9 +108,9 @@ public final class DdlStatement {
         this.movable = movable;
     }
 
-    public void setRepeatable(boolean allowsTrial) {
+    public void setRepeatable(boolean mayDeferFences) {
         repeatable = true;
-        needsTrial &= allowsTrial;
+        defersFences &= mayDeferFences;
     }
 
     /** Returns whether the attempt has a transaction of its own, also if autocommit is off. */
@@ -186,31 +186,31 @@ public final class DdlStatement {
      * Returns whether the attempt runs without fences and table locks, and takes them only before it commits a change. So a statement
      * that is rejected or changes nothing has no effect on other transactions.
      */
-    public boolean isTrial() {
-        return repeatable && needsTrial;
+    public boolean isUnfenced() {
+        return repeatable && defersFences;
     }
 
     /** Returns what the caller throws to run the statement again, with a fence before the first read of each table. */
-    public DbException endTrial() {
-        needsTrial = false;
+    public DbException runFenced() {
+        defersFences = false;
         writerWait.restart();
         return rerouted(false);
     }
 
-    /** Like {@link #endTrial}, if the statement then has to wait for other transactions. */
-    public DbException endTrialAndWait() {
+    /** Like {@link #runFenced}, if the statement then has to wait for other transactions. */
+    public DbException waitAndRunFenced() {
         needsPrivateMirror = true;
-        return endTrial();
+        return runFenced();
     }
 
     /**
-     * Called before a trial computes the rows of a table. If it took values of sequences and could not commit, the rows would get later
+     * Called before an unfenced attempt computes the rows of a table. If it took values of sequences and could not commit, the rows would get later
      * ones. So it ends here, and a dry run with its own sequences takes its place.
      */
-    public void trialComputesRows() {
+    public void beforeUnfencedRows() {
         if (namesSequences() && !hasFailedDryRun) {
             wantsDryRun = description.has(Trait.CAN_BE_JOB);
-            throw endTrial();
+            throw runFenced();
         }
     }
 
@@ -221,10 +221,10 @@ public final class DdlStatement {
         return wanted;
     }
 
-    /** Lets a trial report the error, because a dry run has limits of its own. */
+    /** Lets an unfenced attempt report the error, because a dry run has limits of its own. */
     public void dryRunFailed() {
         hasFailedDryRun = true;
-        needsTrial = true;
+        defersFences = true;
     }
 
     /** Returns whether the statement waits for transactions of other processes that have locked rows of its table. */
@@ -241,7 +241,7 @@ public final class DdlStatement {
     public DbException waitFor(byte[] lockedKey) {
         writerWait.waitNextFor(lockedKey);
         // Each attempt that ends here spoils its mirror.
-        return isTrial() ? endTrialAndWait() : rerouted(true);
+        return isUnfenced() ? waitAndRunFenced() : rerouted(true);
     }
 
     // ---- jobs -------------------------------------------------------------------------------------------------------

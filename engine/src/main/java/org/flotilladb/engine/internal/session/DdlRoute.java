@@ -31,7 +31,7 @@ import org.h2.message.DbException;
  *       if it would have to wait for a table or to copy many rows, and continues with step 4.
  *   <li>Otherwise it runs on a private mirror, which {@link FlotillaDatabase#publish} makes the shared one at the
  *       commit.
- *   <li>The first attempt is a {@link DdlStatement#isTrial trial}. If it cannot commit because the rows of its tables have
+ *   <li>The first attempt is {@link DdlStatement#isUnfenced unfenced}. If it cannot commit because the rows of its tables have
  *       changed or are locked, it is undone, and the statement continues with step 2.
  *   <li>If a transaction of another process has locked rows of the table, or of the parent of a new foreign key, the
  *       statement is undone, waits for this transaction, and continues with step 2 ({@link WriterWait}).

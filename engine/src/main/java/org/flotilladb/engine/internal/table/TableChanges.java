@@ -43,7 +43,7 @@ final class TableChanges {
         RunningCommand running = running(session);
         SessionState state = table.state(session);
         if (state.defersFences()) {
-            state.pass().ddl().trialComputesRows();
+            state.pass().ddl().beforeUnfencedRows();
         }
         if (running != null) {
             // The statement takes its timestamp before its triggers run, and sees what they write.

@@ -83,9 +83,9 @@ final class TableLocker {
             }
             // DDL statements lock the catalog before tables, so that they cannot form a deadlock cycle.
             h2.lockMeta(session);
-            if (ddl != null && ddl.isTrial() && !state.tableNumbers().made().contains(table.physicalId())) {
+            if (ddl != null && ddl.isUnfenced() && !state.tableNumbers().made().contains(table.physicalId())) {
                 table.fence(session);
-                state.deferLock(session, table, () -> lockAfterTrial(session, state, ddl));
+                state.deferLock(session, table, () -> lockBeforeCommit(session, state, ddl));
                 return false;
             }
         }
@@ -115,9 +115,9 @@ final class TableLocker {
         return false;
     }
 
-    private void lockAfterTrial(SessionLocal session, SessionState state, DdlStatement ddl) {
+    private void lockBeforeCommit(SessionLocal session, SessionState state, DdlStatement ddl) {
         if (!lock.tryAcquireExclusively(session)) {
-            throw ddl.endTrialAndWait();
+            throw ddl.waitAndRunFenced();
         }
         state.locks().tables().add(lock);
     }
@@ -126,7 +126,7 @@ final class TableLocker {
      * Returns whether a DDL statement would wait for other transactions, or copy many rows while other sessions wait.
      */
     private boolean takesLong(SessionLocal session, DdlStatement ddl) {
-        return (!ddl.isTrial() && lock.isUsedBesides(session))
+        return (!ddl.isUnfenced() && lock.isUsedBesides(session))
                 || (mirror.sessionCount() > 1
                         && !H2CallContext.removes()
                         && KeyRangeRemoval.areMany(session, table.transaction(session), table.prefix()));

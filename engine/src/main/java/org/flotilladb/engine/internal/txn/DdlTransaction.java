@@ -81,7 +81,7 @@ final class DdlTransaction {
         touchedTables.add(physicalId);
         if (tableNumbers.made().contains(physicalId)) {
             change.ownsNewTable(physicalId);
-        } else if (statement != null && statement.isTrial()) {
+        } else if (statement != null && statement.isUnfenced()) {
             deferred.add(physicalId);
         } else if (statement != null && statement.waitsForWriters()) {
             byte[] lockedKey = change.fenceUnlessLocked(Set.of(physicalId), waitMs);

@@ -13,7 +13,7 @@ import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fences and table locks that the {@link DdlStatement#isTrial trial} of a DDL statement has left out. They would fail or stop the
+ * The fences and table locks that the {@link DdlStatement#isUnfenced unfenced attempt} of a DDL statement has left out. They would fail or stop the
  * writers of the tables, so they are taken only when the statement is about to commit a change.
  *
  * <p>The statement has read all these tables at one timestamp. If they have the same rows behind the fences, it has done what it would
@@ -23,7 +23,7 @@ final class DeferredFences {
     private final long databaseId;
     private final Set<Long> tables = new TreeSet<>();
 
-    /** Each takes the lock of a table in this process, or ends the trial if it would have to wait. */
+    /** Each takes the lock of a table in this process, or ends the unfenced attempt if it would have to wait. */
     private final Map<Long, Runnable> locks = new TreeMap<>();
 
     DeferredFences(long databaseId) {
@@ -50,7 +50,7 @@ final class DeferredFences {
     void raise(DdlStatement statement, SchemaChange change, StatementTransaction keys, int waitMs) {
         List<SmallTable> read = readRows(keys);
         if (read == null) {
-            throw statement.endTrial();
+            throw statement.runFenced();
         }
         locks.values().forEach(Runnable::run);
         byte[] lockedKey = change.fenceUnlessLocked(tables, waitMs);
@@ -59,7 +59,7 @@ final class DeferredFences {
         }
         keys.beginStatement();
         if (!read.equals(readRows(keys))) {
-            throw statement.endTrial();
+            throw statement.runFenced();
         }
     }
 

@@ -642,12 +642,12 @@ public abstract class SessionTransaction {
         }
     }
 
-    /** Returns whether the statement is a trial that has left out the fence of a table. */
+    /** Returns whether the statement is an unfenced attempt that has left out the fence of a table. */
     public boolean defersFences() {
         return catalog != null && !catalog.deferred().isEmpty();
     }
 
-    /** Lets a trial take the lock of a table in this process only together with its fence. */
+    /** Lets an unfenced attempt take the lock of a table in this process only together with its fence. */
     public void deferLock(SessionLocal session, StoredTable table, Runnable lock) {
         locked(session).deferred().addLock(table.physicalId(), lock);
     }

@@ -458,7 +458,7 @@ public class SchemaSafetyTest {
     }
 
     @Test
-    void ddlRunsAgainIfRowsHaveChangedDuringItsTrial() throws Exception {
+    void ddlRunsAgainIfRowsHaveChangedBeforeItsFence() throws Exception {
         run(here, "CREATE ALIAS DURING FOR '" + SchemaSafetyTest.class.getName() + ".during'");
         DURING.set(() -> {
             DURING.set(null);
