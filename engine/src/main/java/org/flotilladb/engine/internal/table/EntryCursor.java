@@ -171,7 +171,7 @@ final class EntryCursor implements RowsAhead {
             throw DbException.get(
                     ErrorCode.GENERAL_ERROR_1,
                     "An index of " + table.qualifiedName() + " has an entry for row " + row.getKey()
-                            + ", which does not exist: run FLOTILLA_CHECK(), and create the index again.");
+                            + ", which does not exist: run FLOTILLA_CHECK(), and then FLOTILLA_REBUILD_INDEXES().");
         }
         return row.stored;
     }
