@@ -139,8 +139,9 @@ class EndlessStatementsTest {
         try (Connection local = DriverManager.getConnection("jdbc:flotilla:mem:deleted")) {
             rows(local, "CALL FLOTILLA_SET_PLACEMENT('retention_ms', 3600000); CALL FLOTILLA_POSITION()");
             rows(local, "CREATE TABLE job (id INT PRIMARY KEY) AS SELECT X FROM SYSTEM_RANGE(1, 20000)");
-            rows(local, "DELETE FROM job");
             rows(local, "CREATE TRIGGER late BEFORE SELECT ON job CALL '" + Late.class.getName() + "'");
+            // Only the first scan passes the deleted rows one by one, and a DDL statement would be one.
+            rows(local, "DELETE FROM job");
             rows(local, "SET QUERY_TIMEOUT 50");
             assertEquals(
                     "57014",

@@ -108,9 +108,10 @@ public final class DdlStatement {
         this.movable = movable;
     }
 
-    public void setRepeatable(boolean mayDeferFences) {
+    public void setRepeatable(boolean isDryRun, boolean isAutoCommit) {
         repeatable = true;
-        defersFences &= mayDeferFences;
+        // Deferred fences are raised by the commit, which must be a part of the attempt.
+        defersFences &= !isDryRun && (isAutoCommit || !description.has(Trait.LEAVES_TRANSACTION_OPEN));
     }
 
     /** Returns whether the attempt has a transaction of its own, also if autocommit is off. */

@@ -118,6 +118,8 @@ public final class SavepointPositions {
                 wrote(to, savepoint.getValue(), null);
             }
             to.addSavepoint(savepoint.getKey());
+            // H2 keeps the position of a savepoint until the end of its statement.
+            to.endStatement();
         }
         if (hasWritten) {
             wrote(to, end, null);

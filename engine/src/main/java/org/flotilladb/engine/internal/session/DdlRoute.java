@@ -135,7 +135,8 @@ final class DdlRoute {
             DdlGate.Pass pass = enterAlone(lock);
             if (lock != null) {
                 connection.state().prepareDdl(lock);
-                statement.setRepeatable(!connection.mirror().isDryRun());
+                statement.setRepeatable(
+                        connection.mirror().isDryRun(), connection.session().getAutoCommit());
             }
             done = true;
             return pass;

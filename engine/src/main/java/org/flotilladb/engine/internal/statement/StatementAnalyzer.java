@@ -225,6 +225,7 @@ public final class StatementAnalyzer {
         set(
                 Trait.LOOKS_FIRST,
                 (kind == DdlKind.SINGLE || statement instanceof CreateTable) && DdlKind.looksFirst(statement));
+        set(Trait.LEAVES_TRANSACTION_OPEN, statement.isTransactional());
         boolean readsRows = statement instanceof AlterTable
                 || statement instanceof AlterTableAlterColumn
                 || statement instanceof CreateIndex;

@@ -92,6 +92,8 @@ public record StatementDescription(
         USES_DEFAULT_ENGINE,
         /** H2 may reject it for a name that exists or is missing, and has changed nothing by then. */
         LOOKS_FIRST,
+        /** H2 does not commit after this DDL statement, unless autocommit is on. */
+        LEAVES_TRANSACTION_OPEN,
         /** ALTER TABLE ... ADD COLUMN IF NOT EXISTS. */
         ADDS_COLUMN_IF_MISSING,
         /** It may need the rows of a table, and another session could run it from its text. */

@@ -659,8 +659,10 @@ class OnlineChangeTest {
             }
         });
         Progress.listen(text -> {
-            cancels.countDown();
-            throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
+            if (text.startsWith("Job")) {
+                cancels.countDown();
+                throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
+            }
         });
         try {
             assertEquals("57014", fails(owner, REWRITE).getSQLState());

@@ -164,7 +164,7 @@ class MigrationComparisonTest {
                 new Neighbor(
                         isInSameProcess,
                         false,
-                        List.of(insert, "SAVEPOINT p", update, "INSERT INTO journal VALUES -1"),
+                        List.of("SAVEPOINT empty", insert, "SAVEPOINT p", update, "INSERT INTO journal VALUES -1"),
                         List.of("SELECT * FROM " + table, "ROLLBACK TO SAVEPOINT p", update));
         };
     }

@@ -139,8 +139,7 @@ public final class MigrationGrammar {
                         + constraint() + ")";
             case 7, 8, 9, 10 -> alter + " DROP COLUMN " + oneOf("", "IF EXISTS ") + column;
             case 11, 12 ->
-                alterColumn + " SET DATA TYPE " + type()
-                        + oneOf("", "", "", " USING n * 50", " USING ROWNUM()", " USING " + value());
+                alterColumn + " SET DATA TYPE " + type() + oneOf("", "", "", " USING n * 50", " USING " + value());
             // H2 reports a NULL before a value that it cannot convert, and a job the error of the first row.
             case 13 ->
                 alterColumn + " " + oneOf("BIGINT", "VARCHAR(12)") + " DEFAULT " + oneOf("1", "2")

@@ -180,6 +180,13 @@ public class SpoiledMirrorTest {
     }
 
     @Test
+    void transactionContinuesAfterDdlThatDoesNotCommit() throws SQLException {
+        run(application, "ALTER TABLE u SET REFERENTIAL_INTEGRITY FALSE", "INSERT INTO u VALUES 1", "COMMIT");
+
+        check(migration, "SELECT * FROM u", "1");
+    }
+
+    @Test
     void tableMayReadAnotherOneWhateverTheirIdsAre() throws SQLException {
         run(migration, "DROP TABLE t", "INSERT INTO u VALUES 7");
 
