@@ -31,6 +31,7 @@ jobs:
             25
             17
           cache: maven
+      - run: .ci/conformance
       - run: FLOTILLA_NEWER_JDK="$JAVA_HOME_25_X64" .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -1,0 +1,53 @@
+# Searches for new faults with fresh seeds. These parts of .ci/campaign need neither root nor further programs.
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  campaign:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        parts:
+          - properties raft bugs
+          - comparison
+          - simulation
+          - kills
+          - histories migrations
+          - processors
+          - sessions figures restarts
+          - upgrades suites
+          - frameworks jlink repository staged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The checks of upgrades build earlier commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          # The last one builds. The other runs the test with virtual threads.
+          java-version: |
+            25
+            17
+          cache: maven
+      - run: .ci/conformance
+      - run: FLOTILLA_NEWER_JDK="$JAVA_HOME_25_X64" .ci/campaign ${{ matrix.parts }}
+      # The log ends with a command that repeats each failure.
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports-${{ strategy.job-index }}
+          include-hidden-files: true
+          path: |
+            **/target/surefire-reports
+            .ci/seeds
