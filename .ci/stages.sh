@@ -3,7 +3,7 @@
 scratch=$(mktemp -d)
 background_jobs=()
 trap 'for job in "${background_jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm -rf "$scratch"' EXIT
-touch "$scratch"/{began,mark,notes,summary,classes,methods,times}
+touch "$scratch"/{began,mark,notes,summary,classes,skipped}
 
 # Prints the comment at the beginning of a script.
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$1"; }
@@ -15,7 +15,7 @@ require_known() { # known names, names
   done
 }
 
-# Says now and in the summary what was not tested, or why the budget was not kept.
+# Says now and in the summary what was not tested.
 note() {
   echo "!!!! $1"
   echo "$1" >>"$scratch/notes"
@@ -35,26 +35,16 @@ classes() {
   done
 }
 
-# Prints a line for each test of the running stage: seconds, module, Class#method.
-methods() {
+# Prints a line for each skipped test of the running stage: Class#method, and the reason.
+skipped_tests() {
   reports | while read -r report; do
-    [[ $report == ./* ]] || continue
-    class=${report%.xml}
-    sed -n "s|.*<testcase name=\"\([A-Za-z0-9]*\).* time=\"\([0-9.]*\)\".*|\2 ${report%/target/*} ${class##*.}#\1|p" "$report"
+    awk -v class="$(basename "$report" .xml | sed 's/.*\.//')" '
+      /<testcase / { method = $0; sub(/.*<testcase name="/, "", method); sub(/[^A-Za-z0-9].*/, "", method) }
+      /^ *<skipped/ {
+        sub(/^ *<skipped( message="| type="[^"]*"><!\[CDATA\[[^ ]* )?(Assumption failed: )?/, ""); sub(/"( type=.*|\/>)$/, "")
+        print class "#" method ": " $0
+      }' "$report"
   done
-}
-
-# Runs a function up to its first failing command, and appends the processor time of all that it has started to a file.
-# In a condition bash would not stop the function, so callers switch off errexit and read the exit code.
-timed() { # file, name, function
-  (
-    set +e
-    (set -e; "$3")
-    code=$?
-    times >"$1.$2"
-    awk -F '[ms ]+' -v name="$2" 'NR == 2 { print 60 * ($1 + $3) + $2 + $4, name }' "$1.$2" >>"$1"
-    exit $code
-  )
 }
 
 # Starts a function beside the stages, in a process group that ends with this script.
@@ -62,7 +52,7 @@ start_background() { # function
   [ ! -e "$scratch/$1.log" ] || return 0
   touch "$scratch/$1.log"
   set -m
-  (set +e; timed "$scratch/times" "$1" "$1"; echo $? >"$scratch/$1.code") >"$scratch/$1.log" 2>&1 </dev/null &
+  (set +e; (set -e; "$1"); echo $? >"$scratch/$1.code") >"$scratch/$1.log" 2>&1 </dev/null &
   set +m
   background_jobs+=($!)
 }
@@ -78,15 +68,16 @@ stage() { # name, function
   local begin=$SECONDS run failed skipped
   echo "==== $1"
   result=ok
-  echo "$1" >"$scratch/mark"
+  touch "$scratch/mark"
   rm -f "$scratch/expects-tests"
+  # In a condition bash would not stop the function at its first failing command.
   set +e
-  FLOTILLA_TEST_TIMES=$scratch/$1.tests timed "$scratch/times" "$1" "$2"
+  (set -e; "$2")
   [ $? = 0 ] || result=FAILED
   set -e
   read -r run failed skipped < <(classes | sed "s/$/ $1/" | tee -a "$scratch/classes" |
     awk '{ run += $2; failed += $3; skipped += $4 } END { print run + 0, failed + 0, skipped + 0 }')
-  methods >>"$scratch/methods"
+  skipped_tests >>"$scratch/skipped"
   if [ -e "$scratch/expects-tests" ] && [ "$run" = 0 ]; then
     echo 'the stage has run no test' >&2
     result=FAILED
@@ -121,5 +112,6 @@ summary() {
   awk 'BEGIN { row = "%-13s %-6s %6s %7s %7s %7s\n"; printf row, "stage", "", "s", "run", "failed", "skipped" }
     { printf row, $1, $2, $3, $4, $5, $6; s += $3; run += $4; failed += $5; skipped += $6 }
     END { printf row, "all", "", s, run, failed, skipped }' "$scratch/summary"
+  sort -u "$scratch/skipped" | sed 's/^/!!!! skipped /'
   sed 's/^/!!!! /' "$scratch/notes"
 }

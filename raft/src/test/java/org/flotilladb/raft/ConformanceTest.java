@@ -61,7 +61,7 @@ class ConformanceTest {
     private static List<DynamicTest> tests(Suite suite) {
         String folder = System.getProperty(ConformanceFile.FOLDER_PROPERTY);
         if (folder == null || !Files.isDirectory(Path.of(folder))) {
-            throw skipped(suite.folder + ": -D" + ConformanceFile.FOLDER_PROPERTY + " names no folder: " + folder);
+            throw skipped("etcd's cases are missing: .ci/conformance downloads them");
         }
         Path root = Path.of(folder);
         if (!Files.isDirectory(root.resolve("quorum"))

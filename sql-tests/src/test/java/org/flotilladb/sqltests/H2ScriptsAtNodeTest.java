@@ -24,7 +24,7 @@ class H2ScriptsAtNodeTest {
     @Test
     void scriptsWithoutJavaAndFilesPassAsInTheClient() throws Exception {
         Optional<Path> folder = H2ScriptRunner.findFolder();
-        assumeTrue(folder.isPresent(), "H2's scripts are not here");
+        assumeTrue(folder.isPresent(), "H2's scripts are missing: .ci/conformance downloads them");
         String url = SqlPlace.atNode("script");
         try (Connection main = DriverManager.getConnection(SqlPlace.atNode("main"), "sa", "123")) {
             List<ScriptResult> inClient = run(url.replace("=NODE", "=CLIENT"), folder.get(), main);

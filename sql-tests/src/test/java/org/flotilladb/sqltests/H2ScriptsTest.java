@@ -24,10 +24,7 @@ class H2ScriptsTest {
     @Test
     void nearlyAllStatementsOfPlainH2Pass() throws Exception {
         Optional<Path> folder = H2ScriptRunner.findFolder();
-        if (folder.isEmpty()) {
-            System.out.println("H2's scripts are not here; -Dflotilla.conformance.h2=DIR names their folder. Skipped.");
-        }
-        Assumptions.assumeTrue(folder.isPresent(), "H2's scripts are not here");
+        Assumptions.assumeTrue(folder.isPresent(), "H2's scripts are missing: .ci/conformance downloads them");
         List<ScriptResult> ours =
                 new H2ScriptRunner(H2ScriptRunner.OURS, H2ScriptRunner.OUR_DRIVER, folder.get()).run("");
         H2ScriptRunner h2 = new H2ScriptRunner(H2ScriptRunner.PLAIN_H2, H2ScriptRunner.H2_DRIVER, folder.get());

@@ -51,7 +51,10 @@ class ProcessShutdownTest {
     }
 
     @Test
-    @EnabledIfEnvironmentVariable(named = "FLOTILLA_NEWER_JDK", matches = ".+")
+    @EnabledIfEnvironmentVariable(
+            named = "FLOTILLA_NEWER_JDK",
+            matches = ".+",
+            disabledReason = "FLOTILLA_NEWER_JDK names no JDK 25")
     void exitOnVirtualThreadClosesDatabase(@TempDir Path folder) throws Exception {
         String url = "jdbc:flotilla:file:" + folder.resolve("d");
         List<String> command = new ArrayList<>(

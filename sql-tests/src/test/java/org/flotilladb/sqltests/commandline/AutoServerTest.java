@@ -235,7 +235,10 @@ class AutoServerTest {
     @Test
     @Tag("slow")
     @EnabledOnOs(OS.LINUX)
-    @EnabledIfSystemProperty(named = "user.name", matches = "root")
+    @EnabledIfSystemProperty(
+            named = "user.name",
+            matches = "root",
+            disabledReason = "only root can start a process as another user")
     void otherUserIsRefusedAlsoIfTheDirectoryIsOpenToAll() throws Exception {
         try (Connection application = connect()) {
             // The other user may be unable to read the jars in their places.

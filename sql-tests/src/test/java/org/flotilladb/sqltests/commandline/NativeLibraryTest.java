@@ -152,7 +152,7 @@ class NativeLibraryTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void missingLibraryOfTheSystemIsReported() throws IOException {
-        assumeFalse(Environment.isMuslLibc());
+        assumeFalse(Environment.isMuslLibc(), "the test needs a machine with glibc");
         List<String> command = command("db");
         command.addAll(0, List.of("env", "ROCKSDB_MUSL_LIBC=true"));
         String message = run(1, command);

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code flotilla.cmd} in the unpacked release archive that {@code .ci/windows} names. */
-@EnabledIfSystemProperty(named = "flotilla.release", matches = ".+")
+@EnabledIfSystemProperty(
+        named = "flotilla.release",
+        matches = ".+",
+        disabledReason = ".ci/campaign windows runs it, with a release for Windows")
 class WindowsScriptTest {
     private static final String JAVA_HOME = System.getProperty("java.home");
 

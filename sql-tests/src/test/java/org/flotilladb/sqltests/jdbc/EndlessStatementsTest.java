@@ -135,7 +135,7 @@ class EndlessStatementsTest {
     /** H2 checks only between rows. */
     @Test
     void scanOfDeletedRowsObeysTheTimeout() throws SQLException {
-        assumeTrue(place == SqlPlace.CLIENT);
+        assumeTrue(place == SqlPlace.CLIENT, "a node runs no triggers");
         try (Connection local = DriverManager.getConnection("jdbc:flotilla:mem:deleted")) {
             rows(local, "CALL FLOTILLA_SET_PLACEMENT('retention_ms', 3600000); CALL FLOTILLA_POSITION()");
             rows(local, "CREATE TABLE job (id INT PRIMARY KEY) AS SELECT X FROM SYSTEM_RANGE(1, 20000)");
@@ -215,7 +215,7 @@ class EndlessStatementsTest {
 
     @Test
     void callerReturnsFromStatementThatTheNodeCannotInterrupt() throws SQLException {
-        assumeTrue(place != SqlPlace.CLIENT);
+        assumeTrue(place != SqlPlace.CLIENT, "a session in the client has no node");
         String sql = uninterruptible();
         try (Statement statement = db.createStatement()) {
             statement.setQueryTimeout(1);
