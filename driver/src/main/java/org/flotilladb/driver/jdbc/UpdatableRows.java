@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import org.flotilladb.engine.factory.MovedResults;
 
 /**
  * Wraps an updatable result set. H2 changes its rows with statements on H2's connection, so these run through the
@@ -34,7 +35,7 @@ final class UpdatableRows {
                     }
                     return statement.onConnection(h2 -> {
                         // The session does not commit changes on its previous connections.
-                        if (h2 != madeOn) {
+                        if (h2 != madeOn && !MovedResults.follow(rows, madeOn, h2)) {
                             throw new SQLException(
                                     "The catalog has changed since these rows were read: read them again before you"
                                             + " change them.",

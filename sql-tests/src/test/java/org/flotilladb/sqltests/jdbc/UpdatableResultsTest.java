@@ -87,6 +87,22 @@ class UpdatableResultsTest {
     }
 
     @Test
+    void rowsStayUpdatableAfterRejectedDdl() throws SQLException {
+        connection.setAutoCommit(false);
+        try (Connection other = DriverManager.getConnection(url);
+                Statement migration = other.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT id, v FROM t ORDER BY id")) {
+            rows.next();
+            assertThrows(SQLException.class, () -> migration.execute("ALTER TABLE t ADD n INT NOT NULL"));
+            rows.updateString(2, "mine");
+            rows.updateRow();
+            connection.commit();
+            assertTrue(
+                    migration.executeQuery("SELECT * FROM t WHERE v = 'mine'").next());
+        }
+    }
+
+    @Test
     void lockTimeoutIsHyt00() throws SQLException {
         try (Connection holder = DriverManager.getConnection(url);
                 Statement holding = holder.createStatement()) {

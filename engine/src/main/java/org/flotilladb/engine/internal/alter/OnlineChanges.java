@@ -49,6 +49,8 @@ public final class OnlineChanges {
         NO_JOB,
         /** The present rows may violate it. */
         CHECK_AND_JOB,
+        /** The same, and the check computes new values. */
+        CHECK_AND_COPY,
         JOB
     }
 
@@ -66,9 +68,10 @@ public final class OnlineChanges {
     /**
      * Runs a statement as a job, and returns at its end. A new layout needs only the last step of a job.
      *
+     * @param hasEffects whether a row would get other values if it were computed again
      * @return false if the statement needs no job, cannot be one, or has an error. Nothing was changed then
      */
-    public boolean run(String sql, SessionLocal session) throws SQLException {
+    public boolean run(String sql, SessionLocal session, boolean hasEffects) throws SQLException {
         JobStatement statement = JobStatement.of(sql, database, session);
         boolean hasCheckedRows = false;
         while (true) {
@@ -84,7 +87,8 @@ public final class OnlineChanges {
                     return edit.isCommitted();
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
-                if (others.isEmpty() && (hasCheckedRows || work == Work.JOB)) {
+                if (others.isEmpty()
+                        && (hasCheckedRows || work == Work.JOB || (hasEffects && work == Work.CHECK_AND_COPY))) {
                     job = start(edit, state);
                 }
             } catch (KeySpaceException e) {
@@ -114,7 +118,7 @@ public final class OnlineChanges {
     }
 
     /** Returns whether a statement succeeds in a dry run, and no present row violates it. Changes nothing. */
-    public boolean acceptsRows(String sql, SessionLocal session) {
+    public boolean acceptsRows(String sql, SessionLocal session) throws SQLException {
         ChangeCheckpoint state = new ChangeCheckpoint(database.id(), JobStatement.of(sql, database, session));
         state.allowsMainColumn = false;
         try {
@@ -126,6 +130,10 @@ public final class OnlineChanges {
                     session);
             return true;
         } catch (SQLException e) {
+            // H2 reports a cancellation only once.
+            if (e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
+                throw e;
+            }
             return false;
         }
     }
@@ -133,11 +141,12 @@ public final class OnlineChanges {
     /** Throws if a row violates the statement. Other DDL statements may run meanwhile, and the time does not count as a wait. */
     private void checkRows(ChangeCheckpoint state, SessionLocal session) throws SQLException {
         long startNs = System.nanoTime();
-        Runnable pause = jobs.pausesForReads(() -> checkCanceled(session));
+        Runnable checkCanceled = () -> checkCanceled(session);
+        Runnable pause = jobs.pausesForReads(checkCanceled);
         database.transactions().read(snapshot -> {
             try (ChangePlan plan = ChangePlan.of(database, snapshot, state)) {
                 if (plan.suitsJob() && plan.canRejectRows()) {
-                    new RowCheck(database, plan, snapshot).run(rows -> {
+                    new RowCheck(database, plan, snapshot, checkCanceled).run(rows -> {
                         Progress.tell(() -> "Checking rows: " + Progress.counted(rows, "row", "rows"));
                         pause.run();
                     });
@@ -181,7 +190,7 @@ public final class OnlineChanges {
                     : plan.newIndexes().stream().mapToLong(Index::getId).max().orElse(0);
             state.references = plan.references();
             state.parents = plan.parents();
-            return plan.canRejectRows() ? Work.CHECK_AND_JOB : Work.JOB;
+            return !plan.canRejectRows() ? Work.JOB : plan.writesRows() ? Work.CHECK_AND_COPY : Work.CHECK_AND_JOB;
         } catch (SQLException e) {
             // The session runs the statement itself, and reports its error.
             return Work.NO_JOB;

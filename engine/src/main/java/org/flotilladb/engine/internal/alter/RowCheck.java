@@ -27,10 +27,12 @@ final class RowCheck {
     private final KeyTransaction snapshot;
     private final SessionLocal session;
     private final LobStorage lobs;
+    private final Runnable checkCanceled;
     private final byte[] sourceRows;
     private final List<EntryIndex> uniqueIndexes;
 
-    RowCheck(FlotillaDatabase database, ChangePlan plan, KeyTransaction snapshot) {
+    RowCheck(FlotillaDatabase database, ChangePlan plan, KeyTransaction snapshot, Runnable checkCanceled) {
+        this.checkCanceled = checkCanceled;
         this.plan = plan;
         this.snapshot = snapshot;
         this.session = plan.run().h2();
@@ -89,6 +91,7 @@ final class RowCheck {
     }
 
     private Row convert(long number, byte[] value) {
+        checkCanceled.run();
         return plan.convert(session, plan.decode(number, value, lobs));
     }
 

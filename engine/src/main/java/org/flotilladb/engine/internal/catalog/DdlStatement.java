@@ -149,14 +149,6 @@ public final class DdlStatement {
         return !changes;
     }
 
-    /**
-     * Returns whether the statement adds a column only if it is missing. H2 locks the table before it looks for the
-     * column.
-     */
-    public boolean looksForColumn() {
-        return !changes && description.has(Trait.ADDS_COLUMN_IF_MISSING);
-    }
-
     /** Called before the first change of the catalog. */
     public void changesCatalog() {
         if (!changes) {
@@ -205,14 +197,19 @@ public final class DdlStatement {
     }
 
     /**
-     * Called before an unfenced attempt computes the rows of a table. If it took values of sequences and could not commit, the rows would get later
-     * ones. So it ends here, and a dry run with its own sequences takes its place.
+     * Called before an unfenced attempt computes the rows of a table. If it could not commit, the next attempt would get other values from
+     * sequences and functions. So it ends here. A dry run can take its place, because that has sequences of its own.
      */
     public void beforeUnfencedRows() {
-        if (namesSequences() && !hasFailedDryRun) {
-            wantsDryRun = description.has(Trait.CAN_BE_JOB);
+        if (hasEffects() || (namesSequences() && !hasFailedDryRun)) {
+            wantsDryRun = description.has(Trait.CAN_BE_JOB) && !hasEffects();
             throw runFenced();
         }
+    }
+
+    /** Returns whether the statement assigns a variable or calls a function that is not deterministic. */
+    public boolean hasEffects() {
+        return description.has(Trait.HAS_EFFECTS);
     }
 
     /** Returns true once, if a dry run should check the rows before the next attempt. */

@@ -18,9 +18,11 @@ import org.h2.command.ddl.DropSchema;
 import org.h2.command.ddl.DropTable;
 import org.h2.command.ddl.DropTrigger;
 import org.h2.command.ddl.TruncateTable;
+import org.h2.engine.Constants;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
+import org.h2.table.Column;
 
 /**
  * Tells the tables on whose behalf H2 calls them, from the statements that the thread runs ({@link RunningCommand}). Three questions
@@ -95,11 +97,16 @@ public final class H2CallContext {
         return RunningCommand.any(Analyze.class::isInstance);
     }
 
-    /** ANALYZE, or ALTER COLUMN ... SELECTIVITY. */
+    /** ANALYZE, or an ALTER COLUMN with SELECTIVITY. */
     public static boolean setsSelectivity() {
-        return analyzes()
-                || RunningCommand.any(
-                        statement -> statement.getType() == CommandInterface.ALTER_TABLE_ALTER_COLUMN_SELECTIVITY);
+        return analyzes() || RunningCommand.any(H2CallContext::hasSelectivity);
+    }
+
+    private static boolean hasSelectivity(Prepared statement) {
+        return statement.getType() == CommandInterface.ALTER_TABLE_ALTER_COLUMN_SELECTIVITY
+                || (statement instanceof AlterTableAlterColumn
+                        && H2Fields.CHANGED_COLUMN.get(statement) instanceof Column column
+                        && column.getSelectivity() != Constants.SELECTIVITY_DEFAULT);
     }
 
     /** A statement after which rows must be written in another way. */

@@ -11,6 +11,7 @@ import java.util.WeakHashMap;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
+import org.h2.jdbc.JdbcResultSet;
 import org.h2.jdbc.JdbcSavepoint;
 import org.h2.mvstore.db.MVTable;
 import org.h2.schema.Sequence;
@@ -74,6 +75,16 @@ public final class H2Sessions {
     public static void continueTransaction(JdbcConnection from, JdbcConnection to) {
         H2Fields.TRANSACTION_TIME.set(to.getSession(), H2Fields.TRANSACTION_TIME.get(from.getSession()));
         H2Fields.NEXT_SAVEPOINT.set(to, H2Fields.NEXT_SAVEPOINT.get(from));
+    }
+
+    /** Lets RAND() continue the numbers of its seed. */
+    public static void shareRandom(SessionLocal from, SessionLocal to) {
+        H2Fields.RANDOM.set(to, H2Fields.RANDOM.get(from));
+    }
+
+    /** Lets an updatable result write its rows through another connection. */
+    public static void moveResult(JdbcResultSet result, JdbcConnection connection) {
+        H2Fields.RESULT_CONNECTION.set(result, connection);
     }
 
     /** A savepoint of JDBC runs on the connection that has set it, whose transaction may have moved to another one. */

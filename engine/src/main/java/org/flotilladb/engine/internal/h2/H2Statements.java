@@ -111,6 +111,29 @@ public final class H2Statements {
                 H2Fields.COLUMN_USING.get(alterColumn) != null);
     }
 
+    /** Returns the first column that an ALTER TABLE adds although its table has one of that name, or null. */
+    public static String existingColumn(Prepared alterColumn) {
+        List<?> added = (List<?>) H2Fields.ADDED_COLUMNS.get(alterColumn);
+        Table table = added == null ? null : columnChange(alterColumn).table();
+        return table == null
+                ? null
+                : added.stream()
+                        .map(Column.class::cast)
+                        // The columns belong to a table as soon as H2 has begun to add them.
+                        .filter(column -> column.getTable() == null)
+                        .map(Column::getName)
+                        .filter(table::doesColumnExist)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** Returns whether a new definition of an identity column only continues the sequence that the column has. */
+    public static boolean continuesIdentity(Column next, Column former) {
+        return next.hasIdentityOptions()
+                && former.getSequence() != null
+                && former.getSequence().equals(H2Fields.FORMER_SEQUENCE.get(H2Fields.IDENTITY_OPTIONS.get(next)));
+    }
+
     /** The constraints and indexes that a statement adds together with its columns. */
     public static List<?> addedConstraints(Prepared withColumns) {
         List<?> commands = (List<?>) H2Fields.ADDED_CONSTRAINTS.get(withColumns);

@@ -480,7 +480,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** Lets a job or a private mirror continue the sequences where the sessions of this process have stopped, and not after their blocks. */
     public synchronized void returnUnusedValues() {
         CatalogMirror known = mirror;
-        if (known != null && !known.closedByH2()) {
+        if (known != null && !known.closedByH2() && !known.isPinned()) {
             known.retire();
             known.sequences().returnUnusedValues();
         }

@@ -89,7 +89,7 @@ final class DdlRoute {
         try {
             returnUnusedValues();
             if (isJob) {
-                return changes.run(sql, h2);
+                return changes.run(sql, h2, statement.hasEffects());
             }
             if (awaited != 0) {
                 changes.await(awaited, h2);
@@ -156,7 +156,7 @@ final class DdlRoute {
         DdlGate.Pass pass = statement.needsPrivateMirror()
                 ? null
                 : connection.mirror().gate().tryDefine(DRAIN_MS);
-        if (pass != null && (lock == null || !connection.mirror().isPinned())) {
+        if (pass != null && !connection.mirror().isPinned()) {
             statement.setMovable(lock != null);
             return pass;
         }

@@ -43,6 +43,7 @@ final class SessionSettings {
         }
         to.setSchemaSearchPath(from.getSchemaSearchPath());
         to.setLastIdentity(from.getLastIdentity());
+        H2Sessions.shareRandom(from, to);
         CurrentValues.copy(from, to, sequences);
     }
 

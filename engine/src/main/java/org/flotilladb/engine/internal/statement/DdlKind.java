@@ -87,6 +87,8 @@ public enum DdlKind {
     static boolean looksFirst(DefineCommand statement) {
         if (statement instanceof CreateTable) {
             return exists(statement, H2Statements.tableData(statement));
+        } else if (statement instanceof AlterTableAlterColumn) {
+            return H2Statements.existingColumn(statement) != null;
         } else if (statement instanceof CreateSequence) {
             return H2Statements.schema(statement).findSequence(H2Statements.sequenceName(statement)) != null;
         } else if (statement instanceof CreateIndex) {

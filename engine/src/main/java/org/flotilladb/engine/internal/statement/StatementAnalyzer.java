@@ -236,7 +236,7 @@ public final class StatementAnalyzer {
             // history.
             readsRows = H2Statements.tableQuery(statement) != null && !traits.contains(Trait.READS_HISTORY);
         }
-        set(Trait.ADDS_COLUMN_IF_MISSING, statement instanceof AlterTableAlterColumn && kind == DdlKind.CONDITIONAL);
+
         set(
                 Trait.CAN_BE_JOB,
                 readsRows

@@ -94,8 +94,7 @@ public record StatementDescription(
         LOOKS_FIRST,
         /** H2 does not commit after this DDL statement, unless autocommit is on. */
         LEAVES_TRANSACTION_OPEN,
-        /** ALTER TABLE ... ADD COLUMN IF NOT EXISTS. */
-        ADDS_COLUMN_IF_MISSING,
+
         /** It may need the rows of a table, and another session could run it from its text. */
         CAN_BE_JOB
     }

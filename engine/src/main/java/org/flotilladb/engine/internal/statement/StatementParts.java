@@ -81,7 +81,7 @@ final class StatementParts {
         } else if (part instanceof Column column
                 && column.getTable() == null
                 && column.getDefaultExpression() == null) {
-            addSequencesOfDomain(column.getEffectiveDefaultExpression());
+            addDefaultOfDomain(column.getEffectiveDefaultExpression());
         }
         if (StatementEffects.readsHistory(part)) {
             traits.add(Trait.READS_HISTORY);
@@ -110,11 +110,13 @@ final class StatementParts {
     }
 
     /** A new column takes its values from the default of its domain as from one that the statement names. */
-    private void addSequencesOfDomain(@Nullable Expression inherited) {
+    private void addDefaultOfDomain(@Nullable Expression inherited) {
         if (inherited != null) {
             CommandTree.visitPlan(inherited, part -> {
                 if (StatementEffects.isSequence(part)) {
                     addSequence((Expression) part);
+                } else if (StatementEffects.hasEffects(part)) {
+                    traits.add(Trait.HAS_EFFECTS);
                 }
             });
         }

@@ -72,11 +72,6 @@ public final class StatementText {
         return tokens.stream().anyMatch(token -> token.isName() && token.text().equals(upper));
     }
 
-    /** Returns whether the text has a word without quotes. */
-    public boolean hasWord(String upper) {
-        return tokens.stream().anyMatch(token -> token.is(upper));
-    }
-
     /** Cuts the text before and after each DDL statement. */
     List<String> parts() {
         return cutAround(StatementText::defines);

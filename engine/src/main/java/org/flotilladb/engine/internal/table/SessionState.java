@@ -173,7 +173,7 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
-    protected void ended(SessionLocal session) {
+    protected void releaseTables(SessionLocal session) {
         locks.releaseTables(session);
     }
 

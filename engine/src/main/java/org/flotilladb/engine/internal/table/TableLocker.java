@@ -57,13 +57,11 @@ final class TableLocker {
         SessionState state = mirror.state(session);
         DdlStatement ddl = state.pass().ddl();
         boolean exclusive = lockType == Table.EXCLUSIVE_LOCK;
-        if (exclusive && ddl != null && ddl.looksForColumn()) {
-            return false;
-        }
+
         if (exclusive && !isCatalog() && H2CallContext.copiesTable()) {
             AlterTableAlterColumn statement =
                     (AlterTableAlterColumn) RunningCommand.of(session).statement();
-            if (ColumnChanges.skipIfUnchanged(statement, table)) {
+            if (ColumnChanges.addsExistingColumn(statement) || ColumnChanges.skipIfUnchanged(statement, table)) {
                 return false;
             }
             ColumnChanges.checkExistingRows(statement);

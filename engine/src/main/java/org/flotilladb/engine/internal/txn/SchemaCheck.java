@@ -126,8 +126,10 @@ public final class SchemaCheck {
     /**
      * Called before the first write to a table. Makes the commit fail if a DDL statement fences the table before. If
      * such a statement is announced, waits for its end and throws, so that the transaction runs again.
+     *
+     * @param releaseTables releases the transaction's locks of tables in this process
      */
-    void checkWrite(StoredTable table, StatementTransaction transaction, long lockTimeoutMs) {
+    void checkWrite(StoredTable table, StatementTransaction transaction, long lockTimeoutMs, Runnable releaseTables) {
         transaction.start();
         if (transaction.hasPlanned(table.prefix())) {
             // An earlier statement has passed this check. A DDL statement that is announced now may be waiting for its
@@ -141,6 +143,8 @@ public final class SchemaCheck {
                 // The DDL statement may wait for rows that this transaction has locked.
                 throw stale(table);
             }
+            // The next DDL statement may get the catalog first, and then waits for the table.
+            releaseTables.run();
             SchemaChange.await(catalogVersion, announcement, lockTimeoutMs);
             throw stale(table);
         }

@@ -147,8 +147,8 @@ public abstract class SessionTransaction {
     /** How long the running statement waits for a locked row. The lock of a migration tool waits as long for a DDL statement. */
     protected abstract int rowWaitMs();
 
-    /** Called after a commit or rollback. */
-    protected abstract void ended(SessionLocal session);
+    /** Releases the locks of tables in this process. */
+    protected abstract void releaseTables(SessionLocal session);
 
     /** Called before the commit of a change of the catalog. Throws if the new catalog would not load.
      * Returns the names of the users that it drops. */
@@ -511,7 +511,11 @@ public abstract class SessionTransaction {
         if (table.physicalId() == 0 || schema.isWriteChecked(table) || fences(table)) {
             return;
         }
-        schema.checkWrite(table, transaction(session, table), Math.max(session.getLockTimeout(), rowWaitMs()));
+        schema.checkWrite(
+                table,
+                transaction(session, table),
+                Math.max(session.getLockTimeout(), rowWaitMs()),
+                () -> releaseTables(session));
     }
 
     /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */
@@ -792,7 +796,7 @@ public abstract class SessionTransaction {
                 ddl.end(committed);
             }
             tableNumbers.transactionEnds(committed);
-            ended(session);
+            releaseTables(session);
         }
     }
 

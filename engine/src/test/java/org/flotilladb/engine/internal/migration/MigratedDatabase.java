@@ -73,6 +73,7 @@ final class MigratedDatabase implements AutoCloseable {
     }
 
     private static String outcome(SqlSession session, String statement) {
+        MigrationGrammar.resetTicks();
         return Outcomes.of(() -> session.execute(statement, h2 -> Outcomes.rows(h2, statement)));
     }
 

@@ -104,11 +104,15 @@ class MigrationComparisonTest {
         boolean allowsNeighbor = allowsUpdates();
         // A statement takes other values if it runs again after it has computed its rows, as after a wait for the
         // parent of a foreign key.
-        boolean takesValues = statement.contains("number");
+        boolean takesValues = statement.contains("number") || statement.contains("tick");
         Mishap mishap = random.nextBoolean() || takesValues
                 ? Mishap.NONE
                 : Mishap.values()[random.nextInt(Mishap.values().length)];
         List<String> before = DEFINITIONS.stream().map(this::onH2).toList();
+        // Such a function must be called only once for a row, so the fence comes first. SET DATA TYPE repeats the
+        // default.
+        boolean hasEffects = (statement + (statement.contains("SET DATA TYPE") ? before : ""))
+                .matches("(?is).*(tenant_below|tick).*");
         String expected = onH2(MigrationGrammar.forH2(statement));
         boolean changes = !Outcomes.isError(expected)
                 && (statement.contains("USING")
@@ -122,7 +126,9 @@ class MigrationComparisonTest {
             history.add(MigrationGrammar.forH2(statement));
         }
         Neighbor neighbor = neighbor(
-                number, takesValues ? statement.split(" ")[2] : grammar.table(), allowsNeighbor && allowsUpdates());
+                number,
+                takesValues ? statement.split(" ")[2] : grammar.table(),
+                allowsNeighbor && allowsUpdates() && (changes || !hasEffects));
         log.add("/* " + mishap + ", " + neighbor + " */\n" + statement);
         for (MigratedDatabase database : databases) {
             log.add("-- " + database + ": " + expected);
@@ -170,6 +176,7 @@ class MigrationComparisonTest {
     }
 
     private String onH2(String statement) {
+        MigrationGrammar.resetTicks();
         return Outcomes.of(() -> Outcomes.rows(h2, statement));
     }
 

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Generates DDL statements and writes. It keeps no model: names come from small sets, so many statements name an object that exists
@@ -13,6 +14,8 @@ import java.util.Random;
  */
 public final class MigrationGrammar {
     private static final String FUNCTIONS = MigrationGrammar.class.getName();
+
+    private static final AtomicInteger TICKS = new AtomicInteger();
 
     static final List<String> TABLES = List.of("t", "u");
 
@@ -22,6 +25,7 @@ public final class MigrationGrammar {
             "CREATE ALIAS last_tenant DETERMINISTIC FOR '" + FUNCTIONS + ".lastTenant'",
             "CREATE ALIAS tenant_below FOR '" + FUNCTIONS + ".tenantBelow'",
             "CREATE ALIAS known_below DETERMINISTIC FOR '" + FUNCTIONS + ".tenantBelow'",
+            "CREATE ALIAS tick FOR '" + FUNCTIONS + ".tick'",
             "CREATE SEQUENCE numbers",
             "CREATE USER reader PASSWORD 'reader'",
             "CREATE DOMAIN positive AS INT DEFAULT 5 CHECK (VALUE > 0)",
@@ -55,6 +59,15 @@ public final class MigrationGrammar {
         }
     }
 
+    /** Counts its calls since {@link #resetTicks}. */
+    public static int tick() {
+        return TICKS.incrementAndGet();
+    }
+
+    static void resetTicks() {
+        TICKS.set(0);
+    }
+
     private String oneOf(String... choices) {
         return choices[random.nextInt(choices.length)];
     }
@@ -82,6 +95,7 @@ public final class MigrationGrammar {
                 "CASE WHEN EXISTS (SELECT * FROM tenants) THEN 1 ELSE 2 END",
                 "last_tenant()",
                 "tenant_below(7)",
+                "tick()",
                 "NEXT VALUE FOR numbers");
     }
 

@@ -41,7 +41,8 @@ public class SpoiledMirrorTest {
                 migration,
                 "CREATE TABLE t(id INT PRIMARY KEY, status VARCHAR(10) DEFAULT 'new')",
                 "INSERT INTO t VALUES (1, NULL)",
-                "CREATE TABLE u(id INT PRIMARY KEY)");
+                "CREATE TABLE u(id INT PRIMARY KEY)",
+                "CREATE SEQUENCE s");
         application.setAutoCommit(false);
     }
 
@@ -110,6 +111,41 @@ public class SpoiledMirrorTest {
     }
 
     @Test
+    void statementThatFailsAfterTheMoveUndoesOnlyItself() throws SQLException {
+        run(application, "SAVEPOINT empty", "INSERT INTO u VALUES 1");
+
+        reject();
+
+        assertEquals("23505", fails(application, "INSERT INTO u VALUES 2, 1").getSQLState());
+        application.commit();
+        check(migration, "SELECT * FROM u", "1");
+    }
+
+    @Test
+    void existingColumnNeedsNoLockInAComputedStatement() throws SQLException {
+        run(application, "INSERT INTO t(id) VALUES 2");
+
+        assertEquals(
+                "42S21",
+                fails(migration, "EXECUTE IMMEDIATE 'ALTER TABLE t ADD status INT'")
+                        .getSQLState());
+        run(migration, "EXECUTE IMMEDIATE 'ALTER TABLE t ADD IF NOT EXISTS status INT'");
+
+        application.commit();
+    }
+
+    @Test
+    void randomNumbersContinueTheirSeed() throws SQLException {
+        query(migration, "SELECT RAND(7)");
+        query(application, "SELECT RAND(7)");
+        String second = query(migration, "SELECT RAND()");
+
+        reject();
+
+        check(application, "SELECT RAND()", second);
+    }
+
+    @Test
     void transactionOfBeginKeepsItsTableLockAndEndsWithItsRollback() throws SQLException {
         application.setAutoCommit(true);
         run(application, "BEGIN", "INSERT INTO u VALUES 1");
@@ -144,6 +180,8 @@ public class SpoiledMirrorTest {
         run(application, "INSERT INTO ids VALUES 2");
 
         reject();
+        fails(migration, "EXECUTE IMMEDIATE $$" + REJECTED + "$$");
+        fails(migration, "ALTER TABLE t ADD n INT DEFAULT NEXT VALUE FOR s CHECK (n < 0)");
 
         run(application, "INSERT INTO t(id) SELECT id FROM ids WHERE id > 1");
         check(application, "SELECT * FROM t", "1,null;2,new");
@@ -159,15 +197,12 @@ public class SpoiledMirrorTest {
                 "CREATE SEQUENCE s",
                 "CREATE INDEX i ON t(id)",
                 "ALTER TABLE t ADD CONSTRAINT k CHECK (id > 1)",
+                "ALTER TABLE t ADD status INT",
                 "DROP TABLE missing",
                 "ALTER TABLE t DROP CONSTRAINT missing"
             })
     void statementThatIsRejectedForItsNameCostsNoMirror(String statement) throws SQLException {
-        run(
-                migration,
-                "CREATE SEQUENCE s",
-                "CREATE INDEX i ON t(status)",
-                "ALTER TABLE t ADD CONSTRAINT k CHECK (id > 0)");
+        run(migration, "CREATE INDEX i ON t(status)", "ALTER TABLE t ADD CONSTRAINT k CHECK (id > 0)");
         Object mirror = process.knownMirror();
 
         fails(migration, statement);

@@ -6,6 +6,7 @@ import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -408,6 +409,27 @@ public class SchemaSafetyTest {
     }
 
     @Test
+    void writerThatWaitsForAnAnnouncementDoesNotBlockTheNextDdl() throws Exception {
+        CatalogMirror mirror = mirror(here);
+        long table = lastTable() - 1;
+        KeyTransaction definer = mirror.transactions().locker();
+        definer.lock(CatalogKeys.catalogVersion(1));
+        new SchemaChange(mirror.catalogVersion()).fence(table, 1000);
+        AtomicReference<SQLException> failure = new AtomicReference<>();
+        Thread writer = inBackground("INSERT INTO T VALUES (3, 3)", failure);
+        while (fixture.cluster.waiting() == 0) {
+            Thread.yield();
+        }
+
+        boolean isUsed = mirror.owner().tableResources().lock(table).isUsedBesides(mirror.keeper());
+
+        definer.rollback();
+        writer.join();
+        assertFalse(isUsed);
+        assertEquals(null, failure.get());
+    }
+
+    @Test
     void announcementOfKilledProcessBlocksNoStatement() throws Exception {
         long table = lastTable() - 1;
         CatalogMirror mirror = mirror(here);
@@ -459,17 +481,17 @@ public class SchemaSafetyTest {
 
     @Test
     void ddlRunsAgainIfRowsHaveChangedBeforeItsFence() throws Exception {
-        run(here, "CREATE ALIAS DURING FOR '" + SchemaSafetyTest.class.getName() + ".during'");
-        DURING.set(() -> {
-            DURING.set(null);
-            assertDoesNotThrow(() -> CompletableFuture.runAsync(() -> assertDoesNotThrow(
+        // The first commit is that of the announcement.
+        fixture.cluster.beforeEachCommit(() -> {
+            fixture.cluster.beforeEachCommit(() -> {});
+            CompletableFuture.runAsync(() -> assertDoesNotThrow(
                             () -> run(there, "INSERT INTO T VALUES (3, 3)", "UPDATE T SET V = 9 WHERE ID = 2")))
-                    .get());
+                    .join();
         });
 
-        run(here, "ALTER TABLE T ADD COLUMN W INT DEFAULT DURING()");
+        run(here, "CREATE INDEX ON T(V)");
 
-        check(there, "SELECT * FROM T ORDER BY ID", "1,1,0;2,9,0;3,3,0");
+        check(there, "SELECT ID FROM T WHERE V > 2 ORDER BY V", "3;2");
     }
 
     @Test
