@@ -34,7 +34,8 @@ class MigrationComparisonTest {
     private static final List<String> DEFINITIONS = List.of(
             "SELECT table_name, column_name, ordinal_position, data_type, character_maximum_length, domain_name, is_nullable,"
                     + " column_default, generation_expression, is_identity, remarks FROM information_schema.columns"
-                    + " WHERE table_schema = 'PUBLIC'",
+                    // After a rename has broken a view, H2 shows its former types until it opens the database again.
+                    + " WHERE table_schema = 'PUBLIC' AND table_name <> 'V'",
             "SELECT table_name, constraint_type, CASE WHEN LENGTH(constraint_name) = 2 THEN constraint_name END"
                     + " FROM information_schema.table_constraints",
             "SELECT table_name, index_name, index_type_name FROM information_schema.indexes WHERE LENGTH(index_name) = 2",
