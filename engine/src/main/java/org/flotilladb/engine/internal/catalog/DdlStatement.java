@@ -36,7 +36,9 @@ public final class DdlStatement {
     /** False after an unfenced attempt that could not commit. */
     private boolean defersFences = true;
 
+    /** Whether a dry run takes the place of the unfenced attempt: see {@link #beforeUnfencedRows}. */
     private boolean wantsDryRun;
+
     private boolean hasFailedDryRun;
 
     /** Whether an attempt to run the statement as a job was made. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the name of a unique constraint a second name of its index. Hibernate's schema update drops and adds a constraint at each start
- * unless it finds an index with that name, and a duplicate in between loses the constraint for good. The catalog keeps H2's names, so this
+ * unless it finds an index with that name, and a duplicate in between loses the constraint permanently. The catalog keeps H2's names, so this
  * also covers the constraints of earlier releases. Stateless.
  */
 public final class ConstraintIndexes {

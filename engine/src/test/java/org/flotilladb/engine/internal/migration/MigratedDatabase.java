@@ -34,7 +34,7 @@ final class MigratedDatabase implements AutoCloseable {
         CANCELLATION,
         /** Its first commit fails as after the crash of a leader. */
         LOST_LOCK,
-        /** Its first commit fails for good. */
+        /** Its first commit fails with an error that ends the statement. */
         FAILED_COMMIT
     }
 
