@@ -104,6 +104,9 @@
     <!-- To verify the classes that javac has just written takes a quarter of the start of a JVM. -->
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
     <test.argLine>${test.verification} -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
+    <!-- -Dtest.processors=8 tests the code for larger machines: the JVMs of tests and their children see that many processors. -->
+    <test.processors />
+    <test.processorOption />
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
     <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets</test.excludedGroups>
     <test.groups />
@@ -258,7 +261,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version>
         <configuration>
-          <argLine>${test.argLine}</argLine>
+          <argLine>${test.argLine} ${test.processorOption}</argLine>
           <forkCount>${test.forks}</forkCount>
           <reuseForks>true</reuseForks>
           <trimStackTrace>false</trimStackTrace>
@@ -392,6 +395,11 @@
       <id>tagged-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties><test.excludedGroups /><test.fastTimers>false</test.fastTimers></properties>
+    </profile>
+    <profile>
+      <id>processors</id>
+      <activation><property><name>test.processors</name></property></activation>
+      <properties><test.processorOption>-XX:ActiveProcessorCount=${test.processors}</test.processorOption></properties>
     </profile>
   </profiles>
 </project>

@@ -81,7 +81,7 @@ public final class JavaProcess implements AutoCloseable {
         return new JavaProcess(process, onOutputLine);
     }
 
-    /** Returns the command that starts a JVM with the class path of this JVM. */
+    /** Returns the command that starts a JVM with the class path and the number of processors of this JVM. */
     public static List<String> command(List<String> javaOptions, String mainClass, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -90,6 +90,10 @@ public final class JavaProcess implements AutoCloseable {
             // The script sets the same option, because RocksDB and Netty load native code.
             command.add("--enable-native-access=ALL-UNNAMED");
         }
+        // Nodes choose other code on larger machines. This comes first, so that a test can still set its own count.
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(option -> option.startsWith("-XX:ActiveProcessorCount="))
+                .forEach(command::add);
         command.addAll(javaOptions);
         command.addAll(List.of("-cp", classPath(), mainClass));
         command.addAll(arguments);

@@ -256,6 +256,7 @@ class OutputFormatTest {
         Process shell = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
+                        "-XX:ActiveProcessorCount=" + Runtime.getRuntime().availableProcessors(),
                         "-XX:+UseSerialGC",
                         "-cp",
                         System.getProperty("java.class.path"),
