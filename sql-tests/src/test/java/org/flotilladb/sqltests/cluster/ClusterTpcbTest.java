@@ -10,22 +10,33 @@ import org.flotilladb.sqltests.load.CommitLedger;
 import org.flotilladb.sqltests.load.TpcbLoad;
 import org.flotilladb.sqltests.load.TpcbSchema;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
+import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a follower and then the leader of three node processes while eight clients commit. */
-@Tag("slow")
 class ClusterTpcbTest {
-    private static final int ALL = 5000;
-    private static final int MORE = 500;
     private static final long TIMEOUT_MS = 240_000;
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
 
     @Test
+    @Tag("slow")
     void acknowledgedTransactionsSurviveKillsOfFollowerAndLeader(@TempDir Path folder) throws Exception {
+        commitThroughKills(folder, JavaProcess.USUAL_OPTIONS, 5000, 500);
+    }
+
+    /** With more than two processors, a Store overlaps its fsyncs and replicates several batches at a time. */
+    @Test
+    @Tag("process")
+    void acknowledgedTransactionsSurviveKillsOfNodesWithEightProcessors(@TempDir Path folder) throws Exception {
+        commitThroughKills(folder, JavaProcess.usualOptionsAnd("-XX:ActiveProcessorCount=8"), 750, 150);
+    }
+
+    /** @param more the number of commits before and after each kill and restart */
+    private static void commitThroughKills(Path folder, List<String> javaOptions, int all, int more) throws Exception {
         CommitLedger acknowledged = new CommitLedger();
-        try (ClusterProcesses cluster = ClusterProcesses.start(folder, 3)) {
+        try (ClusterProcesses cluster = ClusterProcesses.start(folder, 3, List.of(), javaOptions)) {
             String url = cluster.url("bank");
             try (TpcbLoad load = new TpcbLoad(url, acknowledged, 1, SEED)) {
                 try (Connection connection = load.connection()) {
@@ -34,13 +45,13 @@ class ClusterTpcbTest {
                     assertTrue(NodeStatus.regions(connection, "ACCOUNTS") >= 3, "the accounts are not spread");
                 }
                 load.start();
-                load.awaitAcknowledged(MORE, TIMEOUT_MS);
+                load.awaitAcknowledged(more, TIMEOUT_MS);
 
                 int follower = (leader(cluster, load) + 1) % 3;
-                String afterFollower = killAndRestart(cluster, load, follower);
-                String afterLeader = killAndRestart(cluster, load, leader(cluster, load));
+                String afterFollower = killAndRestart(cluster, load, follower, more);
+                String afterLeader = killAndRestart(cluster, load, leader(cluster, load), more);
 
-                load.awaitAcknowledged(Math.max(ALL, acknowledged.count() + MORE), TIMEOUT_MS);
+                load.awaitAcknowledged(Math.max(all, acknowledged.count() + more), TIMEOUT_MS);
                 load.stop();
                 try (Connection connection = load.connection()) {
                     // The counters of killed processes restart at 0, so only the current processes count.
@@ -55,7 +66,7 @@ class ClusterTpcbTest {
                             twoPhase,
                             afterFollower,
                             afterLeader);
-                    assertTrue(acknowledged.count() >= ALL);
+                    assertTrue(acknowledged.count() >= all);
                     assertEquals(List.of(), TpcbSchema.findProblems(connection, acknowledged));
                     assertTrue(twoPhase > 0, "no commit took two phases");
                 }
@@ -75,13 +86,13 @@ class ClusterTpcbTest {
         }
     }
 
-    private static String killAndRestart(ClusterProcesses cluster, TpcbLoad load, int node) throws Exception {
+    private static String killAndRestart(ClusterProcesses cluster, TpcbLoad load, int node, int more) throws Exception {
         int before = load.acknowledged().count();
         cluster.kill(node);
-        load.awaitAcknowledged(load.acknowledged().count() + MORE, TIMEOUT_MS);
+        load.awaitAcknowledged(load.acknowledged().count() + more, TIMEOUT_MS);
         int without = load.acknowledged().count();
         cluster.start(node);
-        load.awaitAcknowledged(load.acknowledged().count() + MORE, TIMEOUT_MS);
+        load.awaitAcknowledged(load.acknowledged().count() + more, TIMEOUT_MS);
         return "killed after " + before + ", started again after " + without;
     }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import javax.management.ObjectName;
 import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,10 +31,19 @@ class InliningLimitTest {
             })
     void nodeLimitsOnlyItsOwnClassesUnlessTheUserHasDecided(String option, String expected, @TempDir Path folder)
             throws Exception {
+        assertDirectives(expected, option, 2, folder);
+    }
+
+    @Test
+    void nodeLimitsNothingWithEightProcessors(@TempDir Path folder) throws Exception {
+        assertDirectives("", "-Dother=1", 8, folder);
+    }
+
+    private static void assertDirectives(String expected, String option, int processors, Path folder) throws Exception {
         Path temporary = Files.createDirectory(folder.resolve("a b=c"));
         List<String> command =
                 new ArrayList<>(List.of(ProcessHandle.current().info().command().orElseThrow(), option));
-        command.addAll(List.of("-XX:ActiveProcessorCount=2", "-Djava.io.tmpdir=" + temporary));
+        command.addAll(List.of("-XX:ActiveProcessorCount=" + processors, "-Djava.io.tmpdir=" + temporary));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Application.class.getName()));
         command.add("jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + ReservedPorts.address());
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
