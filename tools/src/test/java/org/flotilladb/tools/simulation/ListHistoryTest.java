@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.flotilladb.tools.history.AnomalyKind;
 import org.flotilladb.tools.history.ClientHistory;
 import org.flotilladb.tools.history.ClientOperation;
@@ -20,7 +22,6 @@ import org.junit.jupiter.api.Test;
  * Records what clients of simulated clusters see of lists, and checks the histories. Under all faults and at each
  * isolation level, there must be no anomaly that the level forbids, and SNAPSHOT must show the one that it allows.
  */
-@Tag("slow")
 class ListHistoryTest {
     private static final List<ConsistencyLevel> LEVELS =
             List.of(ConsistencyLevel.READ_COMMITTED, ConsistencyLevel.SNAPSHOT, ConsistencyLevel.SERIALIZABLE);
@@ -67,25 +68,39 @@ class ListHistoryTest {
     }
 
     @Test
+    @Tag("simulation")
+    void listsKeepTheirIsolationLevelWhileNodesAreKilledPausedAndCutOff() {
+        Set<FaultKind> faults =
+                EnumSet.of(FaultKind.CRASH, FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.LEADER_CUT_OFF);
+        long first = Long.getLong("flotilla.seed", 1);
+        for (long seed = first; seed < first + 3; seed++) {
+            judge(SimulationSettings.of(seed).withFaults(faults));
+        }
+        LEVELS.forEach(level -> assertTrue(totals.get(level).spread > 0, level + ": " + totals.get(level)));
+    }
+
+    @Test
+    @Tag("slow")
     void listsHaveNoAnomalyForbiddenByIsolationLevel() {
         long first = Long.getLong("flotilla.seed", 1);
         long seeds = Long.getLong("flotilla.seeds", 2);
         for (long seed = first; seed < first + seeds; seed++) {
-            judge(seed);
+            judge(SimulationSettings.of(seed));
         }
         // Write skew is rare, and a few seeds may have none.
         for (int more = 0; more < MAX_MORE_SEEDS && totals.get(ConsistencyLevel.SNAPSHOT).skews == 0; more++) {
-            judge(first + seeds + more);
+            judge(SimulationSettings.of(first + seeds + more));
         }
         totals.forEach((level, each) -> System.out.println(
                 "Lists in the simulator from seed " + first + " on, " + level.label() + ": " + each));
         assertTrue(totals.get(ConsistencyLevel.SNAPSHOT).skews > 0, "no write skew under SNAPSHOT: the test is blind");
     }
 
-    private void judge(long seed) {
+    private void judge(SimulationSettings settings) {
+        long seed = settings.seed();
         List<ClientHistory> histories;
         try {
-            histories = new Run(SimulationSettings.of(seed)).toTheEnd().histories();
+            histories = new Run(settings).toTheEnd().histories();
         } catch (RuntimeException | Error e) {
             throw new SimulationFailure("seed " + seed + " with lists: " + e.getMessage(), e);
         }
