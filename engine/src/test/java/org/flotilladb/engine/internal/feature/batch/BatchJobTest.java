@@ -15,13 +15,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.factory.BackgroundWork;
+import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.memory.MemoryKeySpace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An UPDATE or DELETE as a job in small transactions, once and by a schedule. */
 @Tag("heavy")
@@ -177,6 +185,34 @@ class BatchJobTest {
         assertFails("has stopped here", session, RAISE);
         closer.join();
         assertTrue(hasNoticed.get());
+        await("SELECT STATE FROM FLOTILLA.JOBS WHERE KIND = 'BATCHES'", "DONE");
+        check(other, "SELECT MIN(n), MAX(n) FROM t", "1,1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, false", "2, true", "3, false"})
+    void eachRowChangesOnceIfTheProcessCrashesInACommit(int number, boolean isStored) throws SQLException {
+        MemoryKeySpace victim = sql.cluster.process();
+        AtomicInteger commits = new AtomicInteger();
+        sql.cluster.beforeEachCommit(() -> {
+            if (Thread.currentThread().getName().startsWith("flotilla-batches")
+                    && commits.incrementAndGet() == number) {
+                victim.close();
+                if (!isStored) {
+                    throw new KeySpaceException(FailureKind.CLOSED, "crashed");
+                }
+            }
+        });
+        try (SqlDatabase crashing = SqlDatabases.open(victim, "main", Map.of());
+                SqlSession caller = crashing.connect(SqlFixture.USER, "secret".toCharArray(), Map.of())) {
+            fails(caller, RAISE);
+        }
+        // This saves the wait for the end of the lease.
+        long job = Long.parseLong(query(other, "SELECT JOB_ID FROM FLOTILLA.JOBS WHERE KIND = 'BATCHES'"));
+        new AutonomousTransactions(sql.cluster.process()).run(transaction -> {
+            transaction.delete(CatalogKeys.jobLease(1, job));
+            return 0;
+        });
         await("SELECT STATE FROM FLOTILLA.JOBS WHERE KIND = 'BATCHES'", "DONE");
         check(other, "SELECT MIN(n), MAX(n) FROM t", "1,1");
     }
