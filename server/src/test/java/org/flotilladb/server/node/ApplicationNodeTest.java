@@ -18,6 +18,7 @@ import java.sql.SQLTimeoutException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
@@ -173,6 +174,47 @@ class ApplicationNodeTest {
                 value(connection, "DROP TABLE large");
                 value(connection, "DROP TABLE t");
             }
+        }
+    }
+
+    @Test
+    void fullDiskRefusesWritesUntilSpaceIsFreeAndLosesNone() throws Exception {
+        Path filler = folder.resolve("n1").resolve("filler");
+        AtomicInteger rows = new AtomicInteger();
+        try (FlotillaDataSource source = source("n1", "main")) {
+            source.setMaxDiskBytes(1L << 30);
+            try (Connection connection = source.getConnection()) {
+                value(connection, "CREATE TABLE t (id INT PRIMARY KEY)");
+                assertTrue(insertsUnlessFull(connection, rows));
+                try (RandomAccessFile sparse = new RandomAccessFile(filler.toFile(), "rw")) {
+                    sparse.setLength(800L << 20);
+                }
+                // The node measures its directory only from time to time.
+                while (insertsUnlessFull(connection, rows)) {
+                    LockSupport.parkNanos(10_000_000);
+                }
+                assertEquals("" + rows, value(connection, "SELECT COUNT(*) FROM t"));
+                Files.delete(filler);
+                while (!insertsUnlessFull(connection, rows)) {
+                    LockSupport.parkNanos(10_000_000);
+                }
+            }
+        }
+        try (FlotillaDataSource source = source("n1", "main");
+                Connection connection = source.getConnection()) {
+            assertEquals("" + rows, value(connection, "SELECT COUNT(*) FROM t"));
+        }
+    }
+
+    private static boolean insertsUnlessFull(Connection connection, AtomicInteger rows) {
+        assertFalse(Thread.interrupted(), "the node has not noticed the change of the free space");
+        try {
+            value(connection, "INSERT INTO t VALUES " + rows);
+            rows.incrementAndGet();
+            return true;
+        } catch (SQLException e) {
+            assertEquals("53100", e.getSQLState(), e::toString);
+            return false;
         }
     }
 
