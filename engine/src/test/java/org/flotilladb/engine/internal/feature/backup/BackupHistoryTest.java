@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.s3.FakeBucket;
@@ -91,6 +92,32 @@ class BackupHistoryTest {
         assertTrue(running(original.disks, "new").status().hasFailed());
         assertEquals(
                 List.of(7L), running(new MemoryCluster().withHistory(2), "old").content());
+    }
+
+    /** The clock is fake, and an upload takes no time. So this leaves 5 of the promised 15 s for the upload. */
+    @Test
+    void lossOfAllDisksCostsAtMostTheTenSecondsOfTheLog() throws SQLException {
+        long firstMs = System.currentTimeMillis();
+        AtomicLong nowMs = new AtomicLong(firstMs);
+        BackupClock clock = new BackupClock(nowMs::get, () -> (nowMs.get() - firstMs) * 1_000_000, ns -> {});
+        String place = folder.toString();
+        OperatedDatabase original =
+                new OperatedDatabase(new MemoryCluster().withHistory(1), clock).start(place, RestoreSource.Mode.HOME);
+        original.write(1, 1);
+        original.scheduler.poll();
+        BackupLog log = original.newLog();
+        long dueMs = firstMs;
+        for (int second = 2; second <= 45; second++) {
+            original.disks.advance(1000, nowMs.addAndGet(1000));
+            original.write(1, second);
+            if (nowMs.get() >= dueMs) {
+                dueMs = nowMs.get() + log.follow(false);
+            }
+            List<Long> restored = new OperatedDatabase(new MemoryCluster().withHistory(second), clock)
+                    .start(place, RestoreSource.Mode.COPY)
+                    .content();
+            assertTrue(second - restored.get(0) <= 10, "a loss at second " + second + " leaves second " + restored);
+        }
     }
 
     private OperatedDatabase running(MemoryCluster disks, String place) throws SQLException {

@@ -44,6 +44,11 @@ final class OperatedDatabase {
         return BackupSource.of(keys, new DatabaseDirectory(keys).number(NAME), NAME, clock);
     }
 
+    /** A log without a thread, for a test that keeps its pauses. */
+    BackupLog newLog() {
+        return new BackupLog(source(), () -> keys);
+    }
+
     OperatedDatabase start(String place, Mode mode) throws SQLException {
         StartedDatabase.start(new RestoreSource(place + "/", mode, false), target(), clock);
         return this;
