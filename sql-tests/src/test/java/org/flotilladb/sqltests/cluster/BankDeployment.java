@@ -156,7 +156,7 @@ abstract class BankDeployment {
     }
 
     List<String> command(List<String> javaOptions, Class<?> main, String... arguments) {
-        List<String> command = new ArrayList<>(List.of("env"));
+        List<String> command = new ArrayList<>(environment.isEmpty() ? List.of() : List.of("env"));
         environment.forEach((name, value) -> command.add(name + "=" + value));
         command.addAll(JavaProcess.command(javaOptions, main.getName(), List.of(arguments)));
         return command;
@@ -241,7 +241,7 @@ abstract class BankDeployment {
         List<Instance> ending = List.copyOf(running.subList(0, count));
         long beganNs = System.nanoTime();
         measures = isMeasured;
-        ending.forEach(instance -> instance.process.signal("TERM"));
+        ending.forEach(instance -> instance.process.terminateAndKeepOutput());
         ending.forEach(instance -> instance.process.waitFor(TIMEOUT_MS));
         long tookMs = (System.nanoTime() - beganNs) / 1_000_000;
         running.removeAll(ending);
@@ -255,6 +255,13 @@ abstract class BankDeployment {
     }
 
     void verify() throws Exception {
+        verifyCommits();
+        assertEquals(List.of(), failures);
+        assertTrue(longestMs.get() <= MAX_WAIT_MS, longestMs + " ms");
+    }
+
+    /** Accepts failed and slow transfers, which a busy machine can cause. */
+    void verifyCommits() throws Exception {
         Instance any = running.get(0);
         any.await(any::isReady);
         List<Long> acknowledged = List.copyOf(committed);
@@ -268,8 +275,6 @@ abstract class BankDeployment {
         assertEquals("0", any.ask("SELECT SUM(balance) FROM accounts"));
         assertEquals("0", any.ask("SELECT SUM(ABS(balance)) - 2 * (SELECT COUNT(*) FROM transfers) FROM accounts"));
         assertEquals("" + 256 * ((MEGABYTES + 3) / 4), any.ask("SELECT COUNT(*) FROM documents"));
-        assertEquals(List.of(), failures);
-        assertTrue(longestMs.get() <= MAX_WAIT_MS, longestMs + " ms");
         System.out.println(acknowledged.size() + " acknowledged transfers are stored");
     }
 }

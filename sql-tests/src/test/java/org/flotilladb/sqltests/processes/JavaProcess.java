@@ -136,6 +136,11 @@ public final class JavaProcess implements AutoCloseable {
         process.destroy();
     }
 
+    /** Sends SIGTERM. Unlike {@link #terminate}, it leaves the streams open for the last lines of the process. */
+    public void terminateAndKeepOutput() {
+        process.toHandle().destroy();
+    }
+
     /** Sends a signal by its name in the command {@code kill}. */
     public void signal(String name) {
         try {
