@@ -255,15 +255,15 @@ abstract class BankDeployment {
     }
 
     void verify() throws Exception {
+        running.get(0).await(running.get(0)::isReady);
         verifyCommits();
         assertEquals(List.of(), failures);
         assertTrue(longestMs.get() <= MAX_WAIT_MS, longestMs + " ms");
     }
 
-    /** Accepts failed and slow transfers, which a busy machine can cause. */
+    /** Accepts failed and slow transfers, which a busy machine can cause, and an instance that is not ready while another is down. */
     void verifyCommits() throws Exception {
         Instance any = running.get(0);
-        any.await(any::isReady);
         List<Long> acknowledged = List.copyOf(committed);
         Set<Long> stored = Stream.of(
                         any.ask("SELECT LISTAGG(id) FROM transfers").split(","))
