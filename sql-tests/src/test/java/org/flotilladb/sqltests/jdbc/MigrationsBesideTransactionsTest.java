@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -117,5 +118,36 @@ class MigrationsBesideTransactionsTest {
         assertEquals(DONE, change.get());
         assertEquals(List.of("7"), rows(application, "SELECT MAX(hits) FROM t"));
         assertEquals(List.of(), rows(migration, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
+    }
+
+    @Test
+    void changeThatWaitsForItsSecondTableLetsThatTransactionEnd() throws Exception {
+        open(SqlPlace.CLIENT, false, 1);
+        rows(
+                migration,
+                "CREATE TABLE child(id INT PRIMARY KEY, parent INT REFERENCES t, hits INT) AS VALUES (1, 1, 0)");
+        rows(application, "UPDATE child SET hits = 1");
+
+        // Because of the assignment, the statement locks its tables at the first attempt.
+        FutureTask<String> change = new FutureTask<>(() -> outcome("ALTER TABLE t ADD x INT DEFAULT (@x := 1)"));
+        new Thread(change).start();
+        assertThrows(TimeoutException.class, () -> change.get(500, TimeUnit.MILLISECONDS));
+        rows(application, "SELECT hits FROM child");
+        application.rollback();
+
+        assertEquals(DONE, change.get());
+    }
+
+    @Test
+    void changeOfTableThatCheckReadsIsConflictAndNoViolation() throws SQLException {
+        open(SqlPlace.NODE, true, 1);
+        rows(migration, "CREATE TABLE checked(id INT PRIMARY KEY, hits INT CHECK (hits IN (SELECT id FROM t)))");
+        rows(migration, "CREATE TABLE other(id INT PRIMARY KEY)");
+        rows(application, "INSERT INTO other VALUES 1");
+        rows(migration, "CREATE INDEX ON t(hits)");
+
+        SQLException e = assertThrows(SQLException.class, () -> rows(application, "INSERT INTO checked VALUES (1, 1)"));
+
+        assertEquals("40001", e.getSQLState(), e::getMessage);
     }
 }

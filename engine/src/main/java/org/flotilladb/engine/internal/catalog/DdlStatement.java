@@ -28,8 +28,11 @@ public final class DdlStatement {
     private boolean changes;
     /** Whether the statement must run on a private mirror. */
     private boolean needsPrivateMirror;
-    /** Whether the statement can end before its first change, to run again on a private mirror. */
+    /** Whether the attempt can end, to run again on a private mirror. */
     private boolean movable;
+
+    /** Whether the attempt has begun to change the catalog. */
+    private boolean hasChanged;
     /** Whether the statement can be undone, to run again after other transactions. */
     private boolean repeatable;
 
@@ -64,7 +67,7 @@ public final class DdlStatement {
         }
     }
 
-    /** Ends a statement before its first change, so that it can run again in another place. */
+    /** Ends a statement, so that it can run again in another place. */
     static final class ReroutedException extends SQLException {
         private static final long serialVersionUID = 1L;
 
@@ -101,6 +104,7 @@ public final class DdlStatement {
     /** Called before each attempt. */
     public void attemptBegins() {
         movable = false;
+        hasChanged = false;
         repeatable = false;
         hasLockedTable = false;
         insertedRows = 0;
@@ -156,8 +160,7 @@ public final class DdlStatement {
         if (!changes) {
             throw rerouted(false);
         }
-        // The statement can still run again: a foreign key finds its parent table in use after the table was created.
-        movable = false;
+        hasChanged = true;
     }
 
     /**
@@ -170,6 +173,10 @@ public final class DdlStatement {
     /** Returns whether the statement can still leave the shared mirror. */
     public boolean isMovable() {
         return movable;
+    }
+
+    public boolean hasChanged() {
+        return hasChanged;
     }
 
     /** Returns what the caller throws to continue a long statement on a private mirror. */

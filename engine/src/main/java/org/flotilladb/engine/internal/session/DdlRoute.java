@@ -27,7 +27,7 @@ import org.h2.message.DbException;
  *   <li>The session commits its transaction, as H2 would, and locks the catalog in the key space. Here it waits for DDL
  *       statements of other processes. No other statement waits for it meanwhile.
  *   <li>If no other statement runs on the shared mirror, and its open transactions could leave it, the DDL statement runs
- *       there. This is the fastest way, but other statements wait until it has ended. So it ends before its first change
+ *       there. This is the fastest way, but other statements wait until it has ended. So it ends
  *       if it would have to wait for a table or to copy many rows, and continues with step 4.
  *   <li>Otherwise it runs on a private mirror, which {@link FlotillaDatabase#publish} makes the shared one at the
  *       commit.

@@ -4,8 +4,11 @@ import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.internal.h2.CancellableMatch;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.result.ChangedRows;
+import org.flotilladb.engine.keyspace.Causes;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.api.Trigger;
 import org.h2.engine.SessionLocal;
@@ -123,6 +126,10 @@ final class TableChanges {
             if (e.getSQLException().getCause() instanceof DbException cause
                     && cause.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
                 throw cause;
+            }
+            KeySpaceException below = Causes.find(e, KeySpaceException.class);
+            if (below != null && e.getErrorCode() == ErrorCode.CHECK_CONSTRAINT_INVALID) {
+                throw SqlErrorConverter.convert(below);
             }
             table.state(session).checks().statementFails(session);
             throw e;

@@ -121,11 +121,12 @@ final class TableLocker {
     }
 
     /**
-     * Returns whether a DDL statement would wait for other transactions, or copy many rows while other sessions wait.
+     * Returns whether a DDL statement would wait for other transactions, which need the shared mirror to end, or copy many rows while other sessions wait.
      */
     private boolean takesLong(SessionLocal session, DdlStatement ddl) {
         return (!ddl.isUnfenced() && lock.isUsedBesides(session))
-                || (mirror.sessionCount() > 1
+                || (!ddl.hasChanged()
+                        && mirror.sessionCount() > 1
                         && !H2CallContext.removes()
                         && KeyRangeRemoval.areMany(session, table.transaction(session), table.prefix()));
     }

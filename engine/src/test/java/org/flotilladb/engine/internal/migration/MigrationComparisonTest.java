@@ -34,8 +34,7 @@ class MigrationComparisonTest {
     private static final List<String> DEFINITIONS = List.of(
             "SELECT table_name, column_name, ordinal_position, data_type, character_maximum_length, domain_name, is_nullable,"
                     + " column_default, generation_expression, is_identity, remarks FROM information_schema.columns"
-                    // After a rename has broken a view, H2 shows its former types until it opens the database again.
-                    + " WHERE table_schema = 'PUBLIC' AND table_name <> 'V'",
+                    + " WHERE table_schema = 'PUBLIC'",
             "SELECT table_name, constraint_type, CASE WHEN LENGTH(constraint_name) = 2 THEN constraint_name END"
                     + " FROM information_schema.table_constraints",
             "SELECT table_name, index_name, index_type_name FROM information_schema.indexes WHERE LENGTH(index_name) = 2",
@@ -142,6 +141,11 @@ class MigrationComparisonTest {
             transaction.add("COMMIT");
             transaction.forEach(this::onH2);
             history.addAll(transaction);
+        }
+        String view = onH2("SELECT * FROM v");
+        if (Outcomes.isError(view) && !view.equals("error 42S02")) {
+            // A rename may have broken the view. H2 knows its table and types only until it opens the database again.
+            same("DROP VIEW v");
         }
         DEFINITIONS.forEach(this::same);
     }
