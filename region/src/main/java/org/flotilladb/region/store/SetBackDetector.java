@@ -100,6 +100,11 @@ final class SetBackDetector {
         if (++ticks % LIVES_EVERY_TICKS == 0) {
             informed.clear();
         }
+        saveChanges();
+    }
+
+    /** Also called before the Store stops, because commits may have followed its last tick. */
+    void saveChanges() {
         if (changed) {
             write();
         }

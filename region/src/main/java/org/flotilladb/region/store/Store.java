@@ -285,6 +285,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         }
         try {
             rounds.run(isLast);
+            if (isLast) {
+                setBacks.saveChanges();
+            }
         } catch (StorageException | RaftInvariantException e) {
             stop.fail(e);
         } catch (RuntimeException e) {
