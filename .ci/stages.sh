@@ -41,7 +41,7 @@ skipped_tests() {
     awk -v class="$(basename "$report" .xml | sed 's/.*\.//')" '
       /<testcase / { method = $0; sub(/.*<testcase name="/, "", method); sub(/[^A-Za-z0-9].*/, "", method) }
       /^ *<skipped/ {
-        sub(/^ *<skipped( message="| type="[^"]*"><!\[CDATA\[[^ ]* )?(Assumption failed: )?/, ""); sub(/"( type=.*|\/>)$/, "")
+        sub(/^ *<skipped( message="| type="[^"]*"><!\[CDATA\[[^ ]* )?(Assumption failed: )?/, ""); sub(/"( type=.*|\/>)$/, ""); sub(/^.* ==&gt; /, "")
         print class "#" method ": " $0
       }' "$report"
   done
