@@ -3,6 +3,7 @@ package org.flotilladb.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
-import org.opentest4j.TestAbortedException;
 
 /**
  * Runs the data-driven test suites of another Raft library. {@code -Dflotilla.conformance.raft=DIR} names the folder
@@ -61,7 +61,7 @@ class ConformanceTest {
     private static List<DynamicTest> tests(Suite suite) {
         String folder = System.getProperty(ConformanceFile.FOLDER_PROPERTY);
         if (folder == null || !Files.isDirectory(Path.of(folder))) {
-            throw skipped("etcd's cases are missing: .ci/conformance downloads them");
+            return skipped("etcd's cases are missing: .ci/conformance downloads them");
         }
         Path root = Path.of(folder);
         if (!Files.isDirectory(root.resolve("quorum"))
@@ -71,7 +71,7 @@ class ConformanceTest {
         }
         Path files = root.resolve(suite.folder);
         if (!Files.isDirectory(files)) {
-            throw skipped(files + " is absent");
+            return skipped(files + " is absent");
         }
         List<DynamicTest> tests = new ArrayList<>();
         for (Path path : ConformanceFile.in(files)) {
@@ -84,9 +84,9 @@ class ConformanceTest {
         return tests;
     }
 
-    private static TestAbortedException skipped(String why) {
-        System.out.println("Raft conformance: skipped " + why);
-        return new TestAbortedException(why);
+    /** Surefire reports a test that aborts, but not a factory that does. */
+    private static List<DynamicTest> skipped(String why) {
+        return List.of(DynamicTest.dynamicTest("cases", () -> abort(why)));
     }
 
     // ---- tests of the runner ----------------------------------------------------------------------------------------
