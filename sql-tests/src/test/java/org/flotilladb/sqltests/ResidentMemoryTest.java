@@ -31,7 +31,10 @@ class ResidentMemoryTest {
     private static final int ROUND_MB = 4;
     private static final int HEAP_MB = 256;
     private static final int MAX_MEMORY_MB = 128;
-    private static final int JVM_MB = 250;
+
+    /** The collector and the compiler have threads and tables for each processor. */
+    private static final int JVM_MB = 250 + 3 * Math.max(0, Runtime.getRuntime().availableProcessors() - 2);
+
     /** The size varies with the write buffers, and the compiler still adds code. */
     private static final int NOISE_MB = 20;
 
