@@ -56,38 +56,38 @@
     <!-- For the nodes in the JVM of a test. Tests with a tag may have nodes in other processes, and run without it. -->
     <test.fastTimers>true</test.fastTimers>
 
-    <h2.version>2.5.252</h2.version>
+    <h2.version>2.6.260</h2.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <netty.version>4.2.22.Final</netty.version>
     <hikari.version>7.1.0</hikari.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
-    <jimfs.version>1.3.1</jimfs.version>
+    <jimfs.version>1.3.2</jimfs.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>4.5.0</jline.version>
-    <fastcsv.version>4.1.0</fastcsv.version>
-    <woodstox.version>7.1.1</woodstox.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jline.version>4.7.1</jline.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
+    <woodstox.version>7.3.0</woodstox.version>
+    <jackson.version>2.23.1</jackson.version>
     <uplot.version>1.6.30</uplot.version>
     <codemirror.version>5.65.20</codemirror.version>
-    <selenium.version>4.53.0</selenium.version>
+    <selenium.version>4.55.0</selenium.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <derby.version>10.16.1.1</derby.version>
     <junit.version>6.1.3</junit.version>
-    <archunit.version>1.5.0</archunit.version>
-    <icu4j.version>78.1</icu4j.version>
+    <archunit.version>1.5.1</archunit.version>
+    <icu4j.version>79.1</icu4j.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <flyway.version>11.7.2</flyway.version>
-    <liquibase.version>4.31.1</liquibase.version>
-    <hibernate.version>7.4.15.Final</hibernate.version>
-    <spring-boot.version>4.0.7</spring-boot.version>
+    <flyway.version>13.15.0</flyway.version>
+    <liquibase.version>4.33.0</liquibase.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- That of this Spring Boot. -->
-    <spring.version>7.0.8</spring.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <smallrye-config.version>3.16.0</smallrye-config.version>
-    <asm.version>9.9.1</asm.version>
+    <spring.version>7.1.1</spring.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <smallrye-config.version>4.2.2</smallrye-config.version>
+    <asm.version>9.11.1</asm.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
@@ -192,7 +192,7 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
           <executions>
             <execution>
-              <!-- The tests of the import write files with older versions of H2, which cannot share a class path. -->
+              <!-- Tests start other processes with older versions of H2, which cannot share a class path. -->
               <id>old-h2</id><phase>none</phase><goals><goal>copy</goal></goals>
               <configuration>
                 <skip>${maven.test.skip}</skip>
@@ -200,6 +200,7 @@
                 <artifactItems>
                   <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>1.4.200</version></artifactItem>
                   <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.1.214</version></artifactItem>
+                  <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.5.252</version></artifactItem>
                 </artifactItems>
               </configuration>
             </execution>

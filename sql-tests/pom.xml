@@ -30,4 +30,12 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
+        <executions><execution><id>old-h2</id><phase>process-test-resources</phase></execution></executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

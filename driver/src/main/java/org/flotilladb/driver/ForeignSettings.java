@@ -1,7 +1,6 @@
 package org.flotilladb.driver;
 
 import java.sql.SQLException;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -41,8 +40,8 @@ final class ForeignSettings {
             Map.entry("PASSWORD_HASH", "give the password itself"),
             Map.entry("READONLY", READERS));
 
-    /** Values that switch a refused setting off. Those from RW on belong to ACCESS_MODE_DATA. */
-    private static final Set<String> OFF = Set.of("", "''", "0", "FALSE", "NULL", "RW", "RWD", "RWS");
+    /** Values that switch a refused setting off, besides those for FALSE. Those from RW on belong to ACCESS_MODE_DATA. */
+    private static final Set<String> OFF = Set.of("", "NULL", "RW", "RWD", "RWS");
 
     private ForeignSettings() {}
 
@@ -54,7 +53,9 @@ final class ForeignSettings {
      */
     static boolean skips(String key, String value) throws SQLException {
         String instead = REFUSED.get(key);
-        if (instead != null && !OFF.contains(value.trim().toUpperCase(Locale.ROOT))) {
+        if (instead != null
+                && !OFF.contains(UrlValues.word(value))
+                && UrlValues.flag(value).orElse(true)) {
             throw UrlSettings.unsupported("The setting " + key + " of H2 is not supported: " + instead + ".");
         }
         return instead != null || IGNORED.contains(key);

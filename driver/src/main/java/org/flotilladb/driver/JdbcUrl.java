@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.flotilladb.base.LocalFiles;
+import org.flotilladb.engine.factory.TestedH2;
 import org.flotilladb.proto.tls.CertificateFiles;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +71,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         if (url == null || !url.startsWith(PREFIX)) {
             throw malformed(url, "it must begin with " + PREFIX + "; the forms are " + FORMS);
         }
+        TestedH2.require();
         String rest = url.substring(PREFIX.length());
         int semicolon = rest.indexOf(';');
         int question = rest.indexOf('?');
@@ -334,14 +336,19 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         }
     }
 
-    /** Splits the settings. In the value of INIT, a separator after a backslash does not split. */
+    /**
+     * Splits the settings. As in H2, a separator after a backslash does not split. But a password or a path may also end with a backslash, so
+     * outside INIT this holds only if no setting follows.
+     */
     private static List<String> parts(String text, String separator) {
         List<String> parts = new ArrayList<>();
-        boolean continues = false;
         for (String part : text.split(separator, -1)) {
-            String whole = continues ? parts.remove(parts.size() - 1) + separator + part : part;
-            continues = INIT.matcher(whole).lookingAt() && whole.endsWith("\\");
-            parts.add(continues ? whole.substring(0, whole.length() - 1) : whole);
+            String last = parts.isEmpty() ? "" : parts.get(parts.size() - 1);
+            if (last.endsWith("\\") && (INIT.matcher(last).lookingAt() || !(part.isBlank() || part.contains("=")))) {
+                parts.set(parts.size() - 1, last.substring(0, last.length() - 1) + separator + part);
+            } else {
+                parts.add(part);
+            }
         }
         return parts;
     }

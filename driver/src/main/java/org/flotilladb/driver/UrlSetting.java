@@ -2,7 +2,6 @@ package org.flotilladb.driver;
 
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import org.h2.util.TimeZoneProvider;
 
@@ -386,27 +385,32 @@ public enum UrlSetting {
     /** Validates a value and returns its normal form. */
     String checked(String value) throws SQLException {
         String plain = value.trim();
-        String upper = plain.toUpperCase(Locale.ROOT);
+        String upper = UrlValues.word(plain);
         switch (type) {
             case FLAG -> {
-                String flag = upper.equals("1") ? "TRUE" : upper.equals("0") ? "FALSE" : upper;
-                if (!choices.contains(flag)) {
-                    throw UrlSettings.error("The setting " + key() + " must be TRUE or FALSE, it is '" + plain + "'.");
-                }
-                return flag;
+                return UrlValues.flag(plain)
+                        .map(isOn -> isOn ? "TRUE" : "FALSE")
+                        .orElseThrow(() -> UrlSettings.error(
+                                "The setting " + key() + " must be TRUE or FALSE, it is '" + plain + "'."));
             }
             case NUMBER -> {
-                try {
-                    return Long.toString(Long.parseLong(plain));
-                } catch (NumberFormatException e) {
-                    throw UrlSettings.error("The setting " + key() + " must be a whole number, it is '" + plain + "'.");
-                }
+                return UrlValues.number(plain)
+                        .map(Object::toString)
+                        .orElseThrow(() -> UrlSettings.error(
+                                "The setting " + key() + " must be a whole number, it is '" + plain + "'."));
             }
             default -> {
                 if (this == TIME_ZONE && !plain.isEmpty() && !isTimeZone(plain)) {
                     throw UrlSettings.error(
                             "The setting TIME ZONE must be a zone such as Europe/Rome or +02:00, it is '" + plain
                                     + "'.");
+                }
+                if (this == ALLOW_LITERALS && upper.matches("[012]")) {
+                    return List.of("NONE", "NUMBERS", "ALL").get(Integer.parseInt(upper));
+                }
+                if (this == DEFAULT_ESCAPE && plain.length() == 2 && plain.charAt(0) == '\\') {
+                    // In the URLs of H2, a backslash protects the next character.
+                    return plain.substring(1);
                 }
                 if (!choices.isEmpty() && !choices.contains(upper)) {
                     throw UrlSettings.error("The setting " + key() + " must be one of " + String.join(", ", choices)

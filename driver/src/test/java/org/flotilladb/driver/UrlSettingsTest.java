@@ -11,6 +11,7 @@ import java.beans.PropertyDescriptor;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -84,6 +85,32 @@ class UrlSettingsTest {
             assertEquals(
                     setting.defaultValue(), setting.checked(setting.defaultValue()), "its default is no value of it");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        AUTOCOMMIT | ON | TRUE
+        AUTOCOMMIT | off | FALSE
+        AUTOCOMMIT | 2 | TRUE
+        IGNORECASE | 'true' | TRUE
+        IFEXISTS | no | FALSE
+        DATABASE_TO_LOWER | y | TRUE
+        DATABASE_TO_UPPER | F | FALSE
+        LOCK_TIMEOUT | 60*1000 | 60000
+        LOCK_TIMEOUT | 10_000 | 10000
+        LOCK_TIMEOUT | 1e4 | 10000
+        LOCK_TIMEOUT | '5000' | 5000
+        QUERY_TIMEOUT | 500L | 500
+        MAX_QUERY_TIMEOUT | 0x100 | 256
+        ALLOW_LITERALS | 1 | NUMBERS
+        DEFAULT_ESCAPE | \\\\ | \\
+        PASSWORD | a\\;b | a;b
+        """)
+    void valueHasEachSpellingOfH2(UrlSetting setting, String spelling, String value) throws SQLException {
+        String settings = ";" + setting.key() + "=" + spelling;
+        DriverManager.getConnection("jdbc:h2:mem:" + settings).close();
+        assertEquals(
+                value, JdbcUrl.parse("jdbc:flotilla:mem:x" + settings, null).text(setting));
     }
 
     @Test

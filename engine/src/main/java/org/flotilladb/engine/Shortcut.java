@@ -73,6 +73,8 @@ public enum Shortcut {
     JOIN_LOOKUPS,
     /** The rows for the values of an IN are read together. */
     LIST_LOOKUPS,
+    /** The same for a column after the first one of its index. */
+    LIST_OF_LATER_COLUMN,
     /** The Stores search for the entries with several prefixes. */
     PREFIX_LOOKUPS,
     /** The entries of an index stand for their rows. */

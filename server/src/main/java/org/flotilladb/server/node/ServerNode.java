@@ -3,10 +3,12 @@ package org.flotilladb.server.node;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.flotilladb.engine.factory.TestedH2;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
@@ -73,6 +75,11 @@ public final class ServerNode implements AutoCloseable {
 
     /** Starts the node with limits for its memory, disk space and threads. */
     static ServerNode start(NodeOptions options, NodeLimits limits, Consumer<String> fatal, Consumer<String> notice) {
+        try {
+            TestedH2.require();
+        } catch (SQLException e) {
+            throw new NodeStartException(e.getMessage());
+        }
         return new ServerNode(options, limits, fatal, notice);
     }
 

@@ -70,7 +70,7 @@ public final class LinkedGrammar {
     }
 
     /**
-     * A cascade of H2 misses the rows that its statement has written, and leaves them without a parent. It finds them after any statement
+     * A cascade of H2 2.5 misses the rows that its statement has written, and leaves them without a parent. It finds them after any statement
      * of a trigger, which ends the snapshot.
      */
     public static final class EndsSnapshot implements Trigger {

@@ -82,20 +82,23 @@ final class QueryGrammar {
         boolean isView = !TABLES.contains(table);
         String other = TABLES.get(random.nextInt(TABLES.size()));
         String where = oneIn(2) ? "" : " WHERE " + comparison("x");
-        String sql = switch (isView ? 6 + random.nextInt(2) : random.nextInt(15)) {
+        String sql = switch (isView ? 6 + random.nextInt(2) : random.nextInt(22)) {
             case 0 -> "SELECT DISTINCT a id, a, 0 b, 'c' s FROM " + table + " x WHERE a > " + number(3);
             case 1, 8 -> "SELECT a id, COUNT(*) a, SUM(b) b, MIN(s) s FROM " + table + " x GROUP BY x.a";
             case 2 -> "SELECT MAX(id) id, COUNT(a) a, SUM(b) b, MAX(s) s FROM " + table + " x" + where;
             case 3, 4, 9, 10, 11, 12, 13 ->
                 "SELECT id, a, b, s FROM " + table + " x" + where + " ORDER BY "
                         + oneOf("s", "b DESC", "s DESC", "b, s", "a") + ", id" + limit(2);
-            case 5 ->
+            case 5, 20, 21 ->
                 "SELECT id, a, b, s FROM " + table + " x WHERE " + oneOf("", "NOT ") + "EXISTS (SELECT y.s FROM "
                         + other + " y WHERE y.a = x.a + 1)";
             case 6 ->
                 "SELECT x.id, y.a, y.b, x.s FROM " + table + " x LEFT JOIN " + other + " y ON y." + oneOf("a", "id")
                         + " = x.a" + (isView ? " WHERE " + list("x") : where);
             case 7 -> "SELECT id, a, b, s FROM " + table + " x WHERE " + list("x");
+            case 15, 16, 17, 18, 19 ->
+                "SELECT id, a, b, s FROM t2 x WHERE " + ofTwoColumns("x")
+                        + oneOf("", "", "", " ORDER BY a, b, id" + limit(4), " ORDER BY a DESC, b DESC, id" + limit(4));
             default -> "SELECT id, a, b, s FROM " + table + " x WHERE a >= " + number(8);
         };
         return new Rows(sql, TABLE_ROWS, TABLE_ROWS * 4);
@@ -227,9 +230,9 @@ final class QueryGrammar {
         String name = "r" + ++names;
         Rows seed = source(0);
         Rows step = source(0);
-        String sql = "SELECT id, 0, b, s FROM " + seed.sql
-                + " x WHERE x.id IN (1, 2, 5) UNION ALL SELECT r.id + 1, r.a + 1, " + "(SELECT MAX(y.b) FROM "
-                + step.sql + " y WHERE y.id = r.id), r.s FROM " + name + " r WHERE r.a < 3";
+        String sql = "SELECT id, 0, b, s FROM " + seed.sql + " x WHERE x.id IN (1, 2, 5) " + oneOf("UNION ALL", "UNION")
+                + " SELECT r.id + 1, r.a + 1, " + "(SELECT MAX(y.b) FROM " + step.sql
+                + " y WHERE y.id = r.id), r.s FROM " + name + " r WHERE r.a < 3";
         return withBody("WITH RECURSIVE ", name, new Rows(sql, 12, seed.cost + 12 * step.cost), depth);
     }
 
@@ -272,10 +275,26 @@ final class QueryGrammar {
         return alias + "." + oneOf("id", "a", "a") + " IN (" + number(4) + ", " + number(8) + ", " + number(12) + ")";
     }
 
+    /** An index on both columns searches for a list in either of them, with the bounds of the other one. */
+    private String ofTwoColumns(String alias) {
+        String values = number(4) + ", " + number(8) + ", " + number(10);
+        String listed = oneOf(" IN (" + values + ")", " IN (" + values + ")", " IN (SELECT a FROM t3 WHERE id < 6)");
+        String single = oneOf(" = ", " = ", " = ", " >= ") + number(8);
+        return switch (random.nextInt(8)) {
+            case 0 -> "(" + alias + ".a" + listed + " AND " + alias + ".b" + single + ")";
+            case 1 -> "(" + alias + ".b" + listed + " AND " + alias + ".a" + oneOf(" IS NULL", listed) + ")";
+            case 2 -> "(" + alias + ".b, " + alias + ".a) IN ((1, 1), (" + number(8) + ", " + number(8) + "), (4, 2))";
+            default -> "(" + alias + ".a" + single + " AND " + alias + ".b" + listed + ")";
+        };
+    }
+
     String condition(String alias, int depth) {
+        if (oneIn(8)) {
+            return ofTwoColumns(alias);
+        }
         return switch (random.nextInt(depth > 0 ? 13 : 6)) {
             case 0, 1 -> list(alias);
-            case 2 -> alias + ".s " + oneOf("LIKE 's1%'", "IS NOT NULL", "> 's2'");
+            case 2 -> alias + ".s " + oneOf("IN ('s1', 's3')", "LIKE 's1%'", "IS NOT NULL", "> 's2'");
             case 6, 7 -> alias + "." + oneOf("id", "a", "b") + oneOf(" > ", " <= ", " = ") + scalar(alias, depth);
             case 8, 9 ->
                 alias + "." + oneOf("id", "a") + oneOf(" IN ", " IN ", " NOT IN ", " > ANY ")

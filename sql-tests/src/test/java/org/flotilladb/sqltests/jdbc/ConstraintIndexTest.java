@@ -78,7 +78,10 @@ class ConstraintIndexTest {
                 "BY_NUMBER NUMBER");
         assertEquals(expected, indexes(""));
         execute(connection, "ALTER TABLE member ALTER COLUMN mail SET DATA TYPE VARCHAR(99) USING mail");
-        assertEquals(expected, indexes(""));
+        // In a copy H2 has named each index after its constraint, so a generated name looks like a chosen one.
+        List<String> copied = new ArrayList<>(indexes(""));
+        copied.remove("CONSTRAINT_n PHONE");
+        assertEquals(expected, copied);
     }
 
     @Test
@@ -171,6 +174,18 @@ class ConstraintIndexTest {
         precondition.setTableName("member");
         precondition.setIndexName(name);
         precondition.check(database, null, null, null);
+    }
+
+    @Test
+    void nameThatLooksGeneratedIsListedToo() throws SQLException {
+        execute(connection, "ALTER TABLE member ADD CONSTRAINT constraint_1 UNIQUE (club)");
+        try (ResultSet rows = connection.getMetaData().getIndexInfo(null, "PUBLIC", "MEMBER", true, true)) {
+            List<String> names = new ArrayList<>();
+            while (rows.next()) {
+                names.add(rows.getString("INDEX_NAME"));
+            }
+            assertTrue(names.contains("CONSTRAINT_1"), names::toString);
+        }
     }
 
     private List<String> indexes(String endOfColumn) throws SQLException {

@@ -126,7 +126,7 @@ final class IndexBuild {
                     .filter(index -> index.isEntryOf(session, row, other.getKey()))
                     .findFirst()
                     .orElseThrow()
-                    .duplicate(session, row, one.getValue());
+                    .duplicate(row);
         });
     }
 }

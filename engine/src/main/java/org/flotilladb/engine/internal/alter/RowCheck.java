@@ -102,6 +102,6 @@ final class RowCheck {
                 .filter(index -> Arrays.mismatch(entry.getKey(), index.prefix()) == index.prefix().length)
                 .findFirst()
                 .orElseThrow()
-                .duplicate(session, row, entry.getValue());
+                .duplicate(row);
     }
 }

@@ -170,7 +170,7 @@ final class RowCopier {
             if (owner != null
                     && !Arrays.equals(owner, value)
                     && stillOwns(transaction, KeyBytes.signedAt(owner, 0), entry)) {
-                throw entry.index.duplicate(session, entry.row, owner);
+                throw entry.index.duplicate(entry.row);
             }
             transaction.put(entry.key, value);
         }

@@ -272,7 +272,7 @@ public final class Definition {
         return tokens;
     }
 
-    private static String name(SqlToken token) {
+    static String name(SqlToken token) {
         return token.hasEscapes() ? StringUtils.decodeUnicodeStringSQL(token.unquoted(), '\\') : token.unquoted();
     }
 

@@ -100,9 +100,10 @@ public final class DefinitionLoader {
                     failed.put(definition, reason);
                 }
             }
-            if (failed.isEmpty()) {
+            boolean hasNewViews = compileViews();
+            if (failed.isEmpty() && !hasNewViews) {
                 return failed;
-            } else if (compileViews() || failed.size() < pending.size()) {
+            } else if (hasNewViews || failed.size() < pending.size()) {
                 modes = List.of();
             } else if (modes.isEmpty()) {
                 modes = otherModes;
@@ -182,6 +183,15 @@ public final class DefinitionLoader {
     }
 
     private @Nullable String create(Definition definition, Mode mode) {
+        DbException error = create(definition, definition.sql(), mode);
+        return error == null
+                        || EarlierSyntax.loadRewritten(
+                                database, definition.sql(), error, sql -> create(definition, sql, mode))
+                ? null
+                : message(error.getSQLException());
+    }
+
+    private @Nullable DbException create(Definition definition, String sql, Mode mode) {
         // H2 parses a view again at each use, and a trigger may run SQL of the application when it loads.
         database.setMode(definition.isForced() ? mode : DefinitionModes.literal(mode));
         // An alias may have the name of a function of another mode.
@@ -190,7 +200,7 @@ public final class DefinitionLoader {
                 overrides || definition.type() == DbObject.FUNCTION_ALIAS || definition.type() == DbObject.AGGREGATE);
         currentId = definition.id();
         try {
-            Prepared statement = session.prepare(definition.sql());
+            Prepared statement = session.prepare(sql);
             if (database.isStarting()) {
                 statement.setPersistedObjectId(definition.id());
             }
@@ -204,7 +214,7 @@ public final class DefinitionLoader {
             if (isTemporary(failure.getSQLException())) {
                 throw failure;
             }
-            return message(failure.getSQLException());
+            return failure;
         } finally {
             currentId = 0;
             database.setAllowBuiltinAliasOverride(overrides);
@@ -236,9 +246,21 @@ public final class DefinitionLoader {
         boolean compiled = false;
         for (TableView view : InvalidViews.of(database)) {
             view.recompile(session, true, false);
+            if (view.isInvalid()) {
+                rewrite(view);
+            }
             compiled |= !view.isInvalid();
         }
         return compiled;
+    }
+
+    private void rewrite(TableView view) {
+        String stored = view.getQuerySQL();
+        EarlierSyntax.loadRewritten(
+                database, stored, InvalidViews.error(view), sql -> InvalidViews.replaceQuery(session, view, sql));
+        if (view.isInvalid() && !view.getQuerySQL().equals(stored)) {
+            InvalidViews.replaceQuery(session, view, stored);
+        }
     }
 
     /** H2 says only that a dependency was not found. The user needs to know why it is missing. */

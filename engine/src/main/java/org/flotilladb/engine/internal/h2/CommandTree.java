@@ -24,6 +24,7 @@ import org.h2.command.Prepared;
 import org.h2.command.QueryScope;
 import org.h2.command.dml.ExecuteProcedure;
 import org.h2.command.dml.Explain;
+import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.command.query.SelectGroups;
 import org.h2.engine.Procedure;
@@ -37,6 +38,7 @@ import org.h2.table.Column;
 import org.h2.table.QueryExpressionTable;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
+import org.h2.table.TableView;
 import org.h2.table.VirtualTable;
 
 /**
@@ -138,6 +140,15 @@ public final class CommandTree {
         visit(statementOrExpression, false, visitor);
     }
 
+    /** Like {@link #visit}, but without the queries of the views that it finds. */
+    static void visitUpToViews(Query query, Consumer<Object> visitor) {
+        visit(
+                query,
+                part -> !(part instanceof TableView || part instanceof Index) && hasParts(part, true),
+                List.of(),
+                visitor);
+    }
+
     /**
      * Replaces expressions within the parts that {@link #visitPlan} finds.
      *
@@ -190,15 +201,15 @@ public final class CommandTree {
             around.add(each);
         }
         boolean[] found = {false};
-        visit(subquery, true, around, part -> found[0] = found[0] || test.test(part));
+        visit(subquery, part -> hasParts(part, true), around, part -> found[0] = found[0] || test.test(part));
         return found[0];
     }
 
     private static void visit(Object root, boolean withDefinitions, Consumer<Object> visitor) {
-        visit(root, withDefinitions, List.of(), visitor);
+        visit(root, part -> hasParts(part, withDefinitions), List.of(), visitor);
     }
 
-    private static void visit(Object root, boolean withDefinitions, List<Object> omitted, Consumer<Object> visitor) {
+    private static void visit(Object root, Predicate<Object> descends, List<Object> omitted, Consumer<Object> visitor) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         seen.addAll(omitted);
         ArrayDeque<Object> open = new ArrayDeque<>();
@@ -209,7 +220,7 @@ public final class CommandTree {
                 visitor.accept(part);
             } else if (seen.add(part)) {
                 visitor.accept(part);
-                if (hasParts(part, withDefinitions)) {
+                if (descends.test(part)) {
                     for (Field field : PART_FIELDS.get(part.getClass())) {
                         add(H2Fields.read(field, part), open);
                     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * also covers the constraints of earlier releases. Stateless.
  */
 public final class ConstraintIndexes {
-    // H2 does not record whether it has chosen a name.
+
     private static final Pattern GENERATED_CONSTRAINT = Pattern.compile("CONSTRAINT_[0-9A-F]+");
     private static final Pattern GENERATED_INDEX = Pattern.compile(".*_INDEX_[0-9A-F]+");
 
@@ -58,9 +58,15 @@ public final class ConstraintIndexes {
         Table table = constraint.getTable();
         return constraint.getConstraintType() == Constraint.Type.UNIQUE
                 && !table.isTemporary()
-                && !GENERATED_CONSTRAINT.matcher(constraint.getName()).matches()
+                && hasChosenName(constraint)
                 && table.getIndexes().stream()
                         .noneMatch(index -> constraint.getName().equals(index.getName()));
+    }
+
+    /** H2 does not record who has named a constraint. But only a name of the user becomes a part of the name of its index. */
+    private static boolean hasChosenName(Constraint constraint) {
+        return !GENERATED_CONSTRAINT.matcher(constraint.getName()).matches()
+                || constraint.getIndex().getName().startsWith(constraint.getName() + "_INDEX_");
     }
 
     /**

@@ -34,6 +34,7 @@ enum H2Fields {
     SOURCE_COMPILER("compiler", "engine.Database"),
     CATALOG_TABLE("meta", "engine.Database"),
     VIEW_COLUMNS("columnTemplates", "table.TableView"),
+    VIEW_ERROR("createException", "table.TableView"),
     VIEW_DATA_ID("maxDataModificationId", "table.QueryExpressionTable"),
     VIEW_CHECKED_AT("lastModificationCheck", "table.QueryExpressionTable"),
     COMMAND("command", "command.CommandList", "jdbc.JdbcPreparedStatement"),
@@ -54,6 +55,8 @@ enum H2Fields {
     INSERT_IGNORES("ignore", "command.dml.Insert"),
     INSERT_UPDATES("duplicateKeyAssignmentMap", "command.dml.Insert"),
     MERGED_ROWS("targetRowidsRemembered", "command.dml.MergeUsing"),
+    /** Only in the {@linkplain H2Version#isCurrent current version}. */
+    ROWS_BEFORE_MERGE("affectedTargetRowsBefore", "command.dml.MergeUsing"),
     SET_CLAUSES("setClauseList", "command.dml.Update"),
     ASSIGNMENTS("actions", "command.dml.SetClauseList"),
     WRITE_CONDITION("condition", "command.dml.FilteredDataChangeStatement"),
@@ -172,6 +175,9 @@ enum H2Fields {
     SEARCH_RESULT("cursor", "index.IndexCursor"),
     IN_COLUMN("inColumn", "index.IndexCursor"),
     IN_LIST("inList", "index.IndexCursor"),
+    IN_POSITION("inListIndex", "index.IndexCursor"),
+    SEARCH_START("start", "index.IndexCursor"),
+    SEARCH_END("end", "index.IndexCursor"),
     IN_RESULT("inResult", "index.IndexCursor");
 
     @SuppressWarnings("ImmutableEnumChecker")

@@ -1,10 +1,12 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.sql.PreparedStatement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterTableAddConstraint;
 import org.h2.command.ddl.CreateTableData;
@@ -12,6 +14,7 @@ import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
 import org.h2.engine.DbObject;
 import org.h2.expression.Expression;
+import org.h2.expression.ParameterInterface;
 import org.h2.schema.Schema;
 import org.h2.table.Column;
 import org.h2.table.Table;
@@ -153,5 +156,10 @@ public final class H2Statements {
         int id = one.getId();
         H2Fields.OBJECT_ID.set(one, other.getId());
         H2Fields.OBJECT_ID.set(other, id);
+    }
+
+    /** Returns the parameters of an open statement of H2, also one of a session at a node. */
+    public static List<? extends ParameterInterface> parameters(PreparedStatement h2) {
+        return ((CommandInterface) H2Fields.COMMAND.get(h2)).getParameters();
     }
 }

@@ -1,10 +1,13 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.ShortcutProbe;
 import org.h2.command.dml.MergeUsing;
+import org.h2.result.Row;
 
 /**
  * The rows that a MERGE has matched, because none may match twice. H2's own set needs 60 bytes for each row, so its content moves to a
@@ -16,22 +19,34 @@ final class MergedRows {
 
     private final Set<Long> inH2;
 
+    /**
+     * H2 would keep each matched row here, and compare all of them with each source row that finds no match. A search of our tables finds the rows as
+     * they were before the statement, so only a row that it has found again can be such a match.
+     */
+    private final List<Row> rowsBefore;
+
     /** One bit for each of 64 consecutive row numbers. */
     private final Map<Long, Long> words = new HashMap<>();
 
     @SuppressWarnings("unchecked")
     MergedRows(MergeUsing statement) {
         inH2 = (Set<Long>) H2Fields.MERGED_ROWS.get(statement);
+        rowsBefore = H2Version.isCurrent() ? (List<Row>) H2Fields.ROWS_BEFORE_MERGE.get(statement) : new ArrayList<>();
     }
 
     /** Called before H2 adds a row to its set. A row that has matched before returns to that set, so that H2 reports it. */
-    void matches(long rowNumber) {
+    void matches(Row row) {
+        long rowNumber = row.getKey();
         if (inH2.size() >= ShortcutProbe.rows(MAX_ROWS_IN_H2)) {
             inH2.forEach(number -> words.merge(number >> 6, 1L << number, (a, b) -> a | b));
             inH2.clear();
         }
         if ((words.getOrDefault(rowNumber >> 6, 0L) & (1L << rowNumber)) != 0) {
             inH2.add(rowNumber);
+        }
+        rowsBefore.clear();
+        if (inH2.contains(rowNumber)) {
+            rowsBefore.add(row);
         }
     }
 

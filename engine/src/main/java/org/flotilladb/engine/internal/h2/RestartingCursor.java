@@ -4,16 +4,21 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
+import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
+import org.h2.index.RegularQueryExpressionIndex;
 import org.h2.table.TableFilter;
 
 /**
- * A cursor of H2 whose searches start at their first row. For IN, H2's own would first continue the last search if that has ended early, and return its
- * rows twice. Used by the thread of the session.
+ * A cursor of H2 whose searches start at their first row, and have the {@linkplain SearchValues right values}. For IN, that of H2 2.5 would first
+ * continue the last search if that has ended early, and return its rows twice. Used by the thread of the session.
  */
 public class RestartingCursor extends IndexCursor {
     private static final VarHandle LAST_SEARCH = H2Fields.CURSOR.handle(IndexCursor.class);
+
+    private Index searched;
+    private boolean isReversed;
 
     /** Replaces H2's cursor of a planned table, view or derived table. */
     static void install(TableFilter filter) {
@@ -26,8 +31,34 @@ public class RestartingCursor extends IndexCursor {
     }
 
     @Override
+    public void setIndex(Index index, boolean reverse) {
+        super.setIndex(index, reverse);
+        searched = index;
+        isReversed = reverse;
+    }
+
+    @Override
     public void prepare(SessionLocal session, ArrayList<IndexCondition> conditions) {
         LAST_SEARCH.set((IndexCursor) this, (Cursor) null);
+        if (searched instanceof RegularQueryExpressionIndex) {
+            // A view has a parameter for a list only if that is its only condition.
+            ArrayList<IndexCondition> passed = conditions.size() > 1 ? withoutLists(conditions) : conditions;
+            super.prepare(session, passed);
+            if (!isAlwaysFalse()) {
+                SearchValues.passToView(session, this, searched.getTable(), passed);
+            }
+            return;
+        }
         super.prepare(session, conditions);
+        if (!isAlwaysFalse() && !SearchValues.adaptList(session, this, searched, isReversed)) {
+            // A larger range is correct, because H2 checks the conditions for each row.
+            super.prepare(session, withoutLists(conditions));
+        }
+    }
+
+    private static ArrayList<IndexCondition> withoutLists(ArrayList<IndexCondition> conditions) {
+        ArrayList<IndexCondition> others = new ArrayList<>(conditions);
+        others.removeIf(SearchValues::isList);
+        return others;
     }
 }

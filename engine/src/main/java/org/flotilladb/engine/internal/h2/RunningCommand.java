@@ -25,6 +25,7 @@ import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
+import org.h2.result.Row;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
 
@@ -349,11 +350,11 @@ public final class RunningCommand {
     }
 
     /** Called before H2 locks a row of a table. */
-    public void locksRow(Table table, long rowNumber) {
+    public void locksRow(Table table, Row row) {
         // An outer scope means a cascade.
         if (statement instanceof MergeUsing merge && isChanging(table) && scope.outer == null) {
             merged = merged != null ? merged : new MergedRows(merge);
-            merged.matches(rowNumber);
+            merged.matches(row);
         }
     }
 

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.CommandListener;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.InvalidViews;
+import org.flotilladb.engine.internal.h2.ViewRights;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
 import org.flotilladb.engine.internal.result.HistoryTable;
@@ -78,6 +79,7 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
             owner.checkNotReplaced(mirror.catalogVersion().number());
+            ViewRights.enforce(mirror.database());
             InvalidViews.nameColumns(mirror.database());
             // H2 has no setting for the storage.
             H2Sessions.setLobStorage(

@@ -24,6 +24,7 @@ import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
+import org.flotilladb.engine.internal.h2.ViewRights;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.ConnectionInfo;
 import org.h2.engine.Database;
@@ -37,7 +38,10 @@ import org.h2.engine.Setting;
  */
 public final class MirrorCatalog {
     /** These objects load on a stand-in, too. A trigger may also run SQL when it loads, which needs all other objects. */
-    private static final Set<Integer> AFTER_STAND_INS = Set.of(DbObject.TRIGGER, DbObject.RIGHT, DbObject.COMMENT);
+    private static final Set<Integer> AFTER_STAND_INS = Set.of(DbObject.TRIGGER, DbObject.COMMENT);
+
+    /** These load on a stand-in as well, but other definitions may need them. */
+    private static final Set<Integer> AGAIN_AFTER_STAND_INS = Set.of(DbObject.SYNONYM, DbObject.RIGHT);
 
     private final CatalogMirror mirror;
     private final DefinitionKeys keys;
@@ -130,7 +134,7 @@ public final class MirrorCatalog {
         loader = newLoader(database);
         StandIns standIns = new StandIns(database, keys);
         loader.load(first).forEach((definition, reason) -> {
-            if (definition.type() == DbObject.SYNONYM) {
+            if (AGAIN_AFTER_STAND_INS.contains(definition.type())) {
                 last.add(definition);
             } else {
                 unloaded.put(definition.id(), standIns.add(definition, reason));
@@ -229,7 +233,11 @@ public final class MirrorCatalog {
                     RecordedSettings.of(mirror.owner().settings(), mirror.database())
                             .toBytes());
         }
-        if (hasOrphans || !rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
+        if (hasOrphans
+                || !rewritten.isEmpty()
+                || unloaded.size() != unloadedBefore
+                || change.concernsUnloaded()
+                || ViewRights.needNewMirror(mirror.database())) {
             mirror.retire();
         }
         return droppedUsers;

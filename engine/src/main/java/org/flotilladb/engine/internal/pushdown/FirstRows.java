@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.function.Function;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
@@ -13,11 +12,10 @@ import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
-import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.IndexCondition;
+import org.h2.index.IndexCursor;
 import org.h2.result.Row;
-import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
@@ -59,10 +57,10 @@ final class FirstRows {
     }
 
     /** Returns null if H2 must see all rows. */
-    Cursor find(SessionLocal session, SearchRow start, Search whole, Function<Search, Cursor> range) {
+    Cursor find(SessionLocal session, IndexCursor prepared, Search whole, Function<Search, Cursor> range) {
         RunningCommand running = RunningCommand.of(session);
         QueryLimits limits = running != null && running.hasStableRows() ? QueryLimits.of(select, session) : null;
-        boolean isSorted = (isAscending || isDescending) && hasExactBounds(start);
+        boolean isSorted = (isAscending || isDescending) && IndexOrder.holdsFor(session, prepared, conditions);
         if (limits == null
                 || limits.end() > ShortcutProbe.rows(MAX_ROWS)
                 || (!isSorted && H2Queries.indexSortedColumns(select) > 0)) {
@@ -76,21 +74,6 @@ final class FirstRows {
         boolean wantsLastOfEqual = count == 1 && search.reverse() != whole.reverse();
         List<Row> rows = choose(session, range.apply(search), search, count, wantsLastOfEqual);
         return rows == null ? null : new MatchCursor(new Matches(rows, true), null);
-    }
-
-    /** A value of another type may equal several values of a column, as a CHAR equals texts with trailing blanks. */
-    private boolean hasExactBounds(SearchRow start) {
-        for (IndexCondition condition : conditions) {
-            if (condition.getCompareType() == Comparison.EQUAL
-                    && condition.getColumn().getColumnId() >= 0) {
-                int type = start.getValue(condition.getColumn().getColumnId()).getValueType();
-                int wanted = condition.getColumn().getType().getValueType();
-                if (type != wanted && !(KeyCodec.isWhole(type) && KeyCodec.isWhole(wanted))) {
-                    return false;
-                }
-            }
-        }
-        return true;
     }
 
     /** Returns null if the rows need too much memory. */

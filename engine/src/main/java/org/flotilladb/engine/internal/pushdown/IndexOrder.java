@@ -2,11 +2,14 @@ package org.flotilladb.engine.internal.pushdown;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.SearchValues;
+import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
+import org.h2.index.IndexCursor;
 import org.h2.result.SortOrder;
 import org.h2.table.Column;
 import org.h2.table.IndexColumn;
@@ -39,6 +42,21 @@ final class IndexOrder {
             keys++;
         }
         return keys;
+    }
+
+    /**
+     * Returns whether {@link #sortedKeys} holds for a prepared search. A value of another type may equal several values of a column, as a CHAR
+     * equals texts with trailing blanks.
+     */
+    static boolean holdsFor(SessionLocal session, IndexCursor search, List<IndexCondition> conditions) {
+        for (IndexCondition condition : conditions) {
+            if (condition.getCompareType() == Comparison.EQUAL
+                    && condition.getColumn().getColumnId() >= 0
+                    && !SearchValues.hasOneValue(session, search, condition.getColumn())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static boolean sorts(TableFilter filter, IndexColumn indexed, boolean reverse, int key) {

@@ -31,8 +31,11 @@ final class LockOrderCursor extends PushdownCursor {
 
     private final Select select;
 
-    /** How many expressions of the order this cursor sorts by. -1 before the first search, 0 if it leaves the order to H2. */
-    private int sortedKeys = -1;
+    /** How many expressions of the order this cursor is responsible for. -1 before the first search, 0 if it leaves the order to H2. */
+    private int promisedKeys = -1;
+
+    /** The same for the current search, and 0 if the index has that order. */
+    private int sortedKeys;
 
     /** How many of them the index has sorted already. Rows that are equal in these form a group, which is sorted on the heap. */
     private int indexKeys;
@@ -75,18 +78,24 @@ final class LockOrderCursor extends PushdownCursor {
 
     @Override
     public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
-        if (sortedKeys < 0) {
-            plan(conditions);
+        if (promisedKeys < 0) {
+            plan();
         }
         group = Collections.emptyIterator();
         firstOfNextGroup = null;
         hasEnded = false;
         Shortcut.LOCK_ORDER.count();
+        sortedKeys = 0;
         super.find(session, conditions);
+        if (promisedKeys > 0) {
+            boolean isOrdered = isOneRange(conditions) && IndexOrder.holdsFor(session, this, conditions);
+            indexKeys = isOrdered ? IndexOrder.sortedKeys(filter, conditions, reverse) : 0;
+            sortedKeys = indexKeys >= promisedKeys ? 0 : promisedKeys;
+        }
     }
 
-    private void plan(ArrayList<IndexCondition> conditions) {
-        sortedKeys = 0;
+    private void plan() {
+        promisedKeys = 0;
         if (select.getTopTableFilter() != filter || SearchPlan.isSortedByIndex(select)) {
             return;
         }
@@ -97,8 +106,7 @@ final class LockOrderCursor extends PushdownCursor {
             keys++;
         }
         H2Queries.setIndexSortedColumns(select, keys == positions.length ? IndexSort.FULLY_SORTED : keys);
-        indexKeys = isOneRange(conditions) ? IndexOrder.sortedKeys(filter, conditions, reverse) : 0;
-        sortedKeys = indexKeys >= keys ? 0 : keys;
+        promisedKeys = keys;
     }
 
     private boolean needsNoJoinedTable(Expression expression) {

@@ -1,28 +1,22 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.SearchValues;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
-import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
-import org.h2.result.ResultInterface;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
-import org.h2.value.Value;
-import org.h2.value.ValueNull;
 
 /**
  * Replaces the cursor through which a statement of H2 searches an index, because H2 does not tell the index which query is searching. The
@@ -110,10 +104,10 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
         }
         Search search = plan.next(session, listed == null, usedBefore);
         if (listed instanceof Column column) {
-            found = new ListCursor(session, filter.getIndex(), listedValues(session, column), search);
+            found = new ListCursor(session, filter.getIndex(), this, column, search);
             return;
         }
-        found = firstRows == null ? null : firstRows.find(session, getStart(), search, each -> open(session, each));
+        found = firstRows == null ? null : firstRows.find(session, this, search, each -> open(session, each));
         if (found == null) {
             open(session, search);
         }
@@ -124,24 +118,9 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
         return found;
     }
 
-    /** The values of IN, in the order of the search. */
-    private Iterator<Value> listedValues(SessionLocal session, Column column) {
-        Value[] list = H2Queries.inList(this);
-        ResultInterface result = H2Queries.inResult(this);
-        ArrayDeque<Value> values = new ArrayDeque<>(list == null ? List.of() : Arrays.asList(list));
-        while (list == null && result.next()) {
-            values.add(result.currentRow()[0]);
-        }
-        return values.stream()
-                .filter(value -> value != ValueNull.INSTANCE)
-                .map(value -> column.convert(session, value))
-                .iterator();
-    }
-
     static boolean isOneRange(ArrayList<IndexCondition> conditions) {
         for (int i = 0; i < conditions.size(); i++) {
-            int type = conditions.get(i).getCompareType();
-            if (type == Comparison.IN_LIST || type == Comparison.IN_ARRAY || type == Comparison.IN_QUERY) {
+            if (SearchValues.isList(conditions.get(i))) {
                 return false;
             }
         }

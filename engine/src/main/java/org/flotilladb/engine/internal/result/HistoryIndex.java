@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.SearchValues;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.ExpressionVisitor;
 import org.h2.expression.condition.Comparison;
@@ -100,7 +101,7 @@ final class HistoryIndex extends VirtualConstructedTableIndex {
     }
 
     static boolean isSearchable(TypeInfo column, TypeInfo value) {
-        return DataType.isIndexable(column) && TypeInfo.haveSameOrdering(column, TypeInfo.getHigherType(column, value));
+        return DataType.isIndexable(column) && SearchValues.keepsOrder(column, value);
     }
 
     private SortedRows sort(SessionLocal session, CollectedRows.Result all, int[] key) {

@@ -220,7 +220,7 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
             }
             if (existing != null) {
                 state.locks().foundDuplicate();
-                throw duplicate(session, row, existing);
+                throw duplicate(row);
             }
         }
         transaction.insert(key, value);
@@ -233,7 +233,7 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
     }
 
     @Override
-    public DbException duplicate(SessionLocal session, Row row, byte[] existing) {
+    public DbException duplicate(Row row) {
         StringBuilder what = new StringBuilder("(");
         for (int i = 0; i < uniqueColumnColumn; i++) {
             what.append(i == 0 ? "" : ", ").append(row.getValue(columnIds[i]).getTraceSQL());

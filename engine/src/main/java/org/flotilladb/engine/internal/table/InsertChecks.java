@@ -35,7 +35,7 @@ public final class InsertChecks {
     /** An index that can reject a row. */
     interface Unique {
         /** Creates the error for a row whose key exists. */
-        DbException duplicate(SessionLocal session, Row row, byte[] existing);
+        DbException duplicate(Row row);
     }
 
     /** The foreign keys of a table. */
@@ -306,7 +306,7 @@ public final class InsertChecks {
                     checkParents(session, check, parents);
                 } else if (known.get(check.key) != null) {
                     given.failsAt(check.taken);
-                    throw check.index.duplicate(session, check.row, known.get(check.key));
+                    throw check.index.duplicate(check.row);
                 }
             }
         } catch (KeySpaceException e) {

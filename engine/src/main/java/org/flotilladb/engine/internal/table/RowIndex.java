@@ -102,7 +102,7 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
             byte[] existing = regionTable.state(session).locks().newEntry(transaction, key);
             if (existing != null) {
                 regionTable.state(session).locks().foundDuplicate();
-                throw duplicate(session, row, existing);
+                throw duplicate(row);
             }
         }
         regionTable.lobs().insert(session, row);
@@ -111,12 +111,12 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
 
     /** Returns the error for a row whose number exists. */
     @Override
-    public DbException duplicate(SessionLocal session, Row row, byte[] existing) {
+    public DbException duplicate(Row row) {
         StringBuilder what = getDuplicatePrimaryKeyMessage(mainColumn);
         if (what == null) {
             what = new StringBuilder("PRIMARY KEY");
         }
-        what.append(' ').append(regionTable.decode(session, row.getKey(), existing));
+        what.append(" VALUES (").append(row.getKey()).append(')');
         DbException e = DbException.get(ErrorCode.DUPLICATE_KEY_1, what.toString());
         e.setSource(source);
         return e;

@@ -28,7 +28,7 @@ record RowLocker(KeySpaceTable table) {
             StatementTransaction transaction = table.transaction(session);
             RunningCommand running = RunningCommand.of(session);
             if (running != null) {
-                running.locksRow(table, row.getKey());
+                running.locksRow(table, row);
             }
             if (!state.locks().needsLock(session, row, transaction)
                     && !state.locks().isForUpdate(session)) {

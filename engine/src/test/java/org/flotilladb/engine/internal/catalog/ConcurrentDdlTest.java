@@ -213,8 +213,7 @@ public class ConcurrentDdlTest {
         SqlSession writer = fixture.session(process);
         writer.setAutoCommit(false);
         run(writer, "UPDATE T SET V = 7 WHERE ID = 1");
-        FutureTask<String> waiting = inBackground(ddl, "CREATE INDEX I ON T(V)");
-        awaitClaimOfTable();
+        FutureTask<String> waiting = claimingTable("CREATE INDEX I ON T(V)");
         check(other, "SELECT COUNT(*) FROM T", "2");
         run(other, "CREATE LOCAL TEMPORARY TABLE L(ID INT)", "INSERT INTO L VALUES (1)");
         assertFalse(waiting.isDone());
@@ -223,15 +222,18 @@ public class ConcurrentDdlTest {
         check(other, "SELECT ID FROM T WHERE V = 7", "1");
     }
 
-    private void awaitClaimOfTable() throws SQLException {
+    /** Starts a DDL statement, and returns when it waits for the table. Before that, its first attempt may rename the table for a moment. */
+    private FutureTask<String> claimingTable(String sql) throws SQLException {
         KeySpaceTable table =
                 (KeySpaceTable) mirror(other).database().getMainSchema().findTableOrView(null, "T");
+        FutureTask<String> statement = inBackground(ddl, sql);
         while (!((FlotillaDatabase) process)
                 .tableResources()
                 .lock(table.physicalId())
                 .isClaimed()) {
             Thread.onSpinWait();
         }
+        return statement;
     }
 
     @Test
@@ -240,8 +242,7 @@ public class ConcurrentDdlTest {
         holder.setAutoCommit(false);
         check(holder, "SELECT V FROM T WHERE ID = 1 FOR UPDATE", "1");
         run(ddl, "SET LOCK_TIMEOUT 60000");
-        FutureTask<String> waiting = inBackground(ddl, "CREATE INDEX I ON T(V)");
-        awaitClaimOfTable();
+        FutureTask<String> waiting = claimingTable("CREATE INDEX I ON T(V)");
         run(other, "SET LOCK_TIMEOUT 1");
         other.setAutoCommit(false);
 
@@ -436,8 +437,7 @@ public class ConcurrentDdlTest {
         SqlSession writer = fixture.session(process);
         writer.setAutoCommit(false);
         run(writer, "UPDATE T SET V = 7 WHERE ID = 1");
-        FutureTask<String> altering = inBackground(ddl, "ALTER TABLE T ADD COLUMN C INT DEFAULT 5");
-        awaitClaimOfTable();
+        FutureTask<String> altering = claimingTable("ALTER TABLE T ADD COLUMN C INT DEFAULT 5");
         other.setAutoCommit(false);
         FutureTask<Void> inserting = new FutureTask<>(() -> {
             run(other, "INSERT INTO T(V) VALUES (3)");

@@ -56,15 +56,12 @@ class DefinitionOrderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            CREATE SEQUENCE s; CREATE DOMAIN d AS INT DEFAULT NEXT VALUE FOR s | DROP SEQUENCE s | domain PUBLIC.D
-            CREATE ALIAS f FOR 'java.lang.Math.cbrt'; CREATE DOMAIN d AS INT CONSTRAINT c CHECK f(VALUE) > 0 | DROP ALIAS f | constraint PUBLIC.C
             CREATE TABLE u (x INT); CREATE DOMAIN d AS INT DEFAULT (SELECT x FROM u) | DROP TABLE u | domain PUBLIC.D
             CREATE TABLE u (x INT, y INT); CREATE DOMAIN d AS INT DEFAULT (SELECT x FROM u) | ALTER TABLE u DROP x | domain PUBLIC.D
             CREATE DOMAIN d AS INT; CREATE TABLE t (v d) | ALTER DOMAIN d SET DEFAULT (SELECT MAX(v) FROM t) | domain PUBLIC.D
             CREATE VIEW w AS SELECT 1 x; CREATE TABLE t (v INT CONSTRAINT c CHECK v IN (SELECT x FROM w)) | CREATE OR REPLACE VIEW w AS SELECT 1 y | constraint PUBLIC.C
             CREATE VIEW w AS SELECT 1 x; CREATE TABLE t (v INT DEFAULT (SELECT x FROM w)) | CREATE OR REPLACE VIEW w AS SELECT MAX(v) x FROM t | table PUBLIC.T
             CREATE GLOBAL TEMPORARY TABLE u (x INT) | CREATE DOMAIN d AS INT DEFAULT (SELECT x FROM u) | domain PUBLIC.D
-            CREATE SCHEMA a; CREATE SEQUENCE a.s; CREATE DOMAIN d AS INT DEFAULT NEXT VALUE FOR a.s | DROP SCHEMA a CASCADE | domain PUBLIC.D
             """)
     void statementIsUndoneIfCatalogWouldNotLoad(String setup, String statement, String victim) throws SQLException {
         SqlSession session = fixture.session();

@@ -1,9 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.h2.engine.Constants;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,6 +22,11 @@ class H2MembersTest {
     @EnumSource
     void ownerHasItsMethod(H2Methods method) {
         assertDoesNotThrow(method::resolve);
+    }
+
+    @Test
+    void buildUsesTheVersionThatTheEngineExpects() {
+        assertEquals(H2Version.CURRENT, Constants.VERSION);
     }
 
     @Test

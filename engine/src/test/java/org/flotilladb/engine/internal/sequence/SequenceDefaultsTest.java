@@ -60,7 +60,7 @@ class SequenceDefaultsTest {
                 "VARCHAR DEFAULT NEXT VALUE FOR s || '/' || NEXT VALUE FOR s || '/' || CURRENT VALUE FOR s",
                 "VARCHAR DEFAULT NEXTVAL('s')",
                 "VARCHAR DEFAULT NEXTVAL('public.other') || NEXTVAL('public', 's') || CURRVAL('s')",
-                "VARCHAR DEFAULT (SELECT SUM(NEXT VALUE FOR s) FROM SYSTEM_RANGE(1, 2))",
+                "VARCHAR DEFAULT (SELECT SUM(NEXTVAL('s')) FROM SYSTEM_RANGE(1, 2))",
                 "VARCHAR ON UPDATE NEXT VALUE FOR s",
                 "VARCHAR DEFAULT 'N' || NEXT VALUE FOR s ON UPDATE 'U' || NEXT VALUE FOR s",
                 "invoice"

@@ -55,7 +55,7 @@ class ErrorAdviceTest {
                 "SELECT mass_(g) FROM SEEN                 | in double quotes: \"MASS_(G)\"",
                 "SELECT cm/s FROM SEEN                     | in double quotes: \"CM/S\"",
                 "SELECT \"kind\" FROM SEEN                 | (did you mean KIND?)",
-                "INSERT INTO BOATS VALUES (1, 'x', 1)      | 'Zoë'",
+                "UPDATE BOATS SET NAME = REPEAT(NAME, 9)   | 'ZoëZoë",
                 "INSERT INTO BOATS VALUES (2, 'x', -1)     | N > 0",
             })
     void messageContainsAdvice(String sql, String advice) {

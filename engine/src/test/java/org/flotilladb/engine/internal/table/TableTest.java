@@ -63,13 +63,30 @@ class TableTest {
                     "INSERT INTO T VALUES (20, 0); INSERT INTO T SELECT MAX(ID) + 1, COUNT(*) FROM T;"
                             + " INSERT INTO T VALUES ((SELECT MAX(ID) FROM T) + 1, 0)");
             check(session, "SELECT ID, V FROM T WHERE ID >= 20 ORDER BY ID", "20,0;21,8;22,0");
-            run(
-                    session,
+            String twice =
                     "MERGE INTO T USING (VALUES (12, 30), (12, 31)) X(ID, N) ON T.ID = X.ID WHEN MATCHED THEN DELETE"
-                            + " WHEN NOT MATCHED THEN INSERT VALUES (X.N, 0)");
-            check(session, "SELECT ID FROM T WHERE ID IN (12, 30, 31)", "31");
+                            + " WHEN NOT MATCHED THEN INSERT VALUES (X.N, 0)";
+            assertEquals("23505", fails(session, twice).getSQLState());
+            check(session, "SELECT ID FROM T WHERE ID IN (12, 30, 31)", "12");
             session.commit();
         }
+    }
+
+    /** H2 would evaluate the condition for each pair of a matched and an inserted row. */
+    @ParameterizedTest
+    @ValueSource(strings = {"UPDATE SET V = 1", "DELETE"})
+    void mergeEvaluatesItsConditionAFewTimesForEachRow(String action) throws SQLException {
+        run(
+                session,
+                "CREATE TABLE T(ID INT PRIMARY KEY, V INT) AS SELECT X, 0 FROM SYSTEM_RANGE(1, 300)",
+                "SET @N = 0");
+        assertEquals(
+                600,
+                run(
+                        session,
+                        "MERGE INTO T USING SYSTEM_RANGE(1, 600) S ON SET(@N, @N + 1) > T.V AND T.ID = S.X WHEN MATCHED THEN "
+                                + action + " WHEN NOT MATCHED THEN INSERT VALUES (S.X, 2)"));
+        check(session, "SELECT @N < 2000", "TRUE");
     }
 
     @Test
@@ -198,7 +215,7 @@ class TableTest {
         run(session, "CREATE TABLE T(ID INT PRIMARY KEY, A VARCHAR CONSTRAINT UA UNIQUE)");
         run(session, "INSERT INTO T VALUES (1, 'x')");
         String primary = fails(session, "INSERT INTO T VALUES (1, 'y')").getMessage();
-        assertTrue(primary.contains("PRIMARY KEY ON PUBLIC.T(ID)") && primary.contains("'x'"), primary);
+        assertTrue(primary.contains("PRIMARY KEY ON PUBLIC.T(ID) VALUES (1)"), primary);
         String unique = fails(session, "INSERT INTO T VALUES (2, 'x')").getMessage();
         assertTrue(unique.contains("PUBLIC.UA") && unique.contains("'x'"), unique);
     }
