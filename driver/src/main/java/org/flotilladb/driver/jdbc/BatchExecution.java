@@ -6,6 +6,7 @@ import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Optional;
 import org.flotilladb.engine.SqlSession;
+import org.h2.api.ErrorCode;
 
 /**
  * Collects the update counts and errors of a batch. The statements run together if possible, otherwise one by one.
@@ -70,7 +71,10 @@ final class BatchExecution {
         }
     }
 
-    private void failed(SQLException e) {
+    private void failed(SQLException cause) {
+        SQLException e = cause.getErrorCode() == ErrorCode.METHOD_NOT_ALLOWED_FOR_QUERY
+                ? new SQLException("A query is not allowed in a batch.", "90002", 90002, cause)
+                : cause;
         counts[at++] = Statement.EXECUTE_FAILED;
         if (failure == null) {
             failure = e;

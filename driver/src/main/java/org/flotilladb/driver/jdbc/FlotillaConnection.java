@@ -166,6 +166,13 @@ public final class FlotillaConnection implements Connection {
         return execute(null, null, 0, work);
     }
 
+    private <T> T onNewestFor(Connection user, SqlSession.SqlWork<T> work) throws SQLException {
+        if (user != this && user.isClosed()) {
+            throw new SQLException("The connection is closed.", "08003", 90007);
+        }
+        return onNewest(work);
+    }
+
     void cancel(Object by) throws SQLException {
         session();
         statements.cancel(by);
@@ -299,11 +306,12 @@ public final class FlotillaConnection implements Connection {
     @Override
     public DatabaseMetaData getMetaData() throws SQLException {
         DatabaseMetaData first = h2().getMetaData();
+        Connection ofUser = lent;
         return (DatabaseMetaData) Proxy.newProxyInstance(
                 FlotillaConnection.class.getClassLoader(),
                 new Class<?>[] {DatabaseMetaData.class},
                 ReflectiveProxy.handler(first, (method, arguments) -> switch (method.getName()) {
-                    case "getConnection" -> lent;
+                    case "getConnection" -> ofUser;
                     case "getURL" -> url;
                     case "isReadOnly" -> readOnly;
                     case "getDriverName" -> "Flotilla JDBC Driver";
@@ -314,7 +322,7 @@ public final class FlotillaConnection implements Connection {
                         "Flotilla " + DriverVersion.VERSION + ", SQL of H2 " + first.getDatabaseProductVersion();
                     case "isWrapperFor", "unwrap" -> ReflectiveProxy.invoke(first, method, arguments);
                     default ->
-                        onNewest(h2 -> {
+                        onNewestFor(ofUser, h2 -> {
                             Object answer = SystemTableFilter.call(h2, method, arguments);
                             return IndexInfo.namesConstraints(method.getName())
                                     ? IndexInfo.withConstraintNames(h2, (ResultSet) answer)

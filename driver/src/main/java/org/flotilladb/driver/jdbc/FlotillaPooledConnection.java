@@ -3,10 +3,12 @@ package org.flotilladb.driver.jdbc;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -102,10 +104,10 @@ public final class FlotillaPooledConnection implements PooledConnection {
                     return null;
                 }
                 case "abort" -> {
-                    synchronized (this) {
-                        closed = true;
+                    if (arguments[0] == null || markClosed()) {
+                        ReflectiveProxy.invoke(physical, method, arguments);
                     }
-                    return ReflectiveProxy.invoke(physical, method, arguments);
+                    return null;
                 }
                 case "isClosed" -> {
                     return isClosed() || physical.isClosed();
@@ -113,7 +115,7 @@ public final class FlotillaPooledConnection implements PooledConnection {
                 default -> {}
             }
             if (isClosed()) {
-                throw new SQLException("The connection is closed.", "08003", 90007);
+                return answerWhenClosed(method, arguments);
             }
             try {
                 Object result = ReflectiveProxy.invoke(physical, method, arguments);
@@ -131,6 +133,30 @@ public final class FlotillaPooledConnection implements PooledConnection {
             }
         }
 
+        /** Answers as a closed connection does. The physical one may have another user by now. */
+        private static Object answerWhenClosed(Method method, Object[] arguments) throws SQLException {
+            String message = "The connection is closed.";
+            return switch (method.getName()) {
+                case "isValid" -> {
+                    if ((int) arguments[0] < 0) {
+                        throw new SQLException(
+                                "The timeout must not be negative, it is " + arguments[0] + ".", "HY024", 90008);
+                    }
+                    yield false;
+                }
+                case "beginRequest", "endRequest" -> null;
+                case "setClientInfo" -> throw new SQLClientInfoException(message, "08003", 90007, Map.of());
+                default -> throw new SQLException(message, "08003", 90007);
+            };
+        }
+
+        /** Returns false if the handle was closed before. */
+        private synchronized boolean markClosed() {
+            boolean wasOpen = !closed;
+            closed = true;
+            return wasOpen;
+        }
+
         private synchronized boolean isClosed() {
             return closed;
         }
@@ -146,11 +172,8 @@ public final class FlotillaPooledConnection implements PooledConnection {
          * closed, or if the reset failed and the connection was closed.
          */
         boolean release() throws SQLException {
-            synchronized (this) {
-                if (closed) {
-                    return false;
-                }
-                closed = true;
+            if (!markClosed()) {
+                return false;
             }
             if (!physical.isClosed()) {
                 try {

@@ -236,10 +236,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         // A parameter that this row does not set must not keep the value of the previous row.
         statement.clearParameters();
         replay(statement, row, row.length);
-        if (planned(statement).execute()) {
-            throw new SQLException("A query is not allowed in a batch.", "90002", 90002);
-        }
-        long updated = statement.getLargeUpdateCount();
+        long updated = planned(statement).executeLargeUpdate();
         keys.add(statement);
         return updated;
     }

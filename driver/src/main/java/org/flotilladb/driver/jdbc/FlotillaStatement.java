@@ -27,6 +27,10 @@ class FlotillaStatement implements Statement {
     }
 
     final FlotillaConnection connection;
+
+    /** The connection that the user had. A pool lends the next user another one. */
+    private final Connection lent;
+
     private final Maker maker;
     private final List<String> batch = new ArrayList<>();
     private Statement delegate;
@@ -45,6 +49,7 @@ class FlotillaStatement implements Statement {
 
     FlotillaStatement(FlotillaConnection connection, Maker maker) throws SQLException {
         this.connection = connection;
+        this.lent = connection.lent();
         this.maker = maker;
         connection.session();
     }
@@ -164,7 +169,7 @@ class FlotillaStatement implements Statement {
 
     @Override
     public Connection getConnection() throws SQLException {
-        return connection.lent();
+        return lent;
     }
 
     @Override
@@ -256,12 +261,7 @@ class FlotillaStatement implements Statement {
         batch.clear();
         BatchExecution results = new BatchExecution(statements.size());
         for (String sql : statements) {
-            results.run(() -> runText(sql, (h2, text) -> {
-                if (h2.execute(text)) {
-                    throw new SQLException("A query is not allowed in a batch.", "90002", 90002);
-                }
-                return h2.getLargeUpdateCount();
-            }));
+            results.run(() -> runText(sql, Statement::executeLargeUpdate));
         }
         return results.counts();
     }

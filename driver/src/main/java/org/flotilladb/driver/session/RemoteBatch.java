@@ -49,22 +49,10 @@ final class RemoteBatch {
             result = calls.execute(statement.setKind(ExecuteStatement.Kind.TOGETHER), executions);
             nextItem = 0;
             return result.counts().isEmpty() ? Optional.empty() : Optional.of(items.run());
-        } catch (SQLException e) {
-            if (statement == null) {
-                // It is a query, which each item reports.
-                return Optional.empty();
-            }
-            throw e;
         } finally {
             recorded = null;
             statement = null;
             result = null;
-        }
-    }
-
-    void refuseQuery() throws SQLException {
-        if (recorded != null) {
-            throw new SQLException("A query is not allowed in a batch.", "90002", 90002);
         }
     }
 

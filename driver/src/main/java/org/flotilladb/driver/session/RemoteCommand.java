@@ -141,7 +141,7 @@ final class RemoteCommand implements CommandInterface {
     @Override
     public ResultInterface executeQuery(long maxRows, int fetchSize, boolean scrollable) {
         try {
-            session.batch().refuseQuery();
+
             ResultInterface rows = session.calls()
                     .execute(ExecuteStatement.newBuilder().setSql(sql).setMaxRows(maxRows), values())
                     .rows();
@@ -182,7 +182,7 @@ final class RemoteCommand implements CommandInterface {
         }
     }
 
-    /** Only callable statements and triggers leave their batches to H2. */
+    /** Only callable statements and triggers pass items of batches to H2. */
     @Override
     public BatchResult executeBatchUpdate(ArrayList<Value[]> items, @Nullable Object keys) {
         long[] counts = new long[items.size()];

@@ -11,13 +11,16 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Properties;
 import java.util.Set;
 import javax.sql.ConnectionEvent;
 import javax.sql.ConnectionEventListener;
@@ -215,6 +218,30 @@ class ConnectionPoolsTest {
         assertEquals(1, one(third));
         third.abort(Runnable::run);
         pooled.close();
+        assertThrows(SQLException.class, pooled::getConnection);
+    }
+
+    @Test
+    void closedHandleCannotReachTheNextUser() throws SQLException {
+        PooledConnection pooled = new FlotillaDataSource(url, "", "").getPooledConnection();
+        Connection closed = pooled.getConnection();
+        Statement statement = closed.createStatement();
+        DatabaseMetaData metadata = closed.getMetaData();
+        closed.close();
+        Connection next = pooled.getConnection();
+
+        assertFalse(closed.isValid(1));
+        assertThrows(SQLException.class, () -> closed.isValid(-1));
+        assertThrows(SQLClientInfoException.class, () -> closed.setClientInfo("ApplicationName", "shop"));
+        assertThrows(SQLClientInfoException.class, () -> closed.setClientInfo(new Properties()));
+        assertThrows(SQLException.class, metadata::getSchemas);
+        closed.endRequest();
+        closed.abort(Runnable::run);
+        statement.getConnection().close();
+        metadata.getConnection().close();
+        assertEquals(1, one(next));
+
+        next.abort(Runnable::run);
         assertThrows(SQLException.class, pooled::getConnection);
     }
 

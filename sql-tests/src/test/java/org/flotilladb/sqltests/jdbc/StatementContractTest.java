@@ -198,6 +198,82 @@ class StatementContractTest {
         assertThrows(SQLException.class, () -> statement.addBatch(null));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "prepared", "callable"})
+    void batchOfCallsRunsEachOnce(String kind) throws SQLException {
+        statement.execute("SET @called = ''");
+        try (Statement calls = batchOf(kind, "CALL LENGTH(SET(@called, @called || ?))", "a", "b", "c")) {
+            assertArrayEquals(new int[] {1, 2, 3}, calls.executeBatch());
+        }
+        assertEquals(List.of("abc"), values("SELECT @called"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "prepared", "callable"})
+    void batchOfProceduresGoesOnAfterAFailure(String kind) throws SQLException {
+        assumeTrue(place == SqlPlace.CLIENT, "a node runs no Java code of its clients");
+        statement.execute("CREATE ALIAS add_row FOR '" + Procedures.class.getName() + ".addRow'");
+        try (Statement calls = batchOf(kind, "CALL add_row(?)", "a", "b", "c")) {
+            assertArrayEquals(new int[] {1, 1, 1}, calls.executeBatch());
+        }
+        try (Statement calls = batchOf(kind, "CALL add_row(?)", "d", "a", "e")) {
+            BatchUpdateException e = assertThrows(BatchUpdateException.class, calls::executeBatch);
+            assertArrayEquals(new int[] {1, Statement.EXECUTE_FAILED, 1}, e.getUpdateCounts());
+        }
+        assertEquals(List.of("a", "b", "c", "d", "e"), values("SELECT v FROM t ORDER BY v"));
+    }
+
+    /** Functions for the tests. */
+    public static final class Procedures {
+        private Procedures() {}
+
+        public static int addRow(Connection connection, String value) throws SQLException {
+            try (Statement insert = connection.createStatement()) {
+                return insert.executeUpdate("INSERT INTO t (v) VALUES '" + value + "'");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "prepared", "callable"})
+    void refusedBatchHasWrittenNothing(String kind) throws SQLException {
+        try (Statement queries = batchOf(kind, "SELECT id FROM FINAL TABLE (INSERT INTO t (v) VALUES ?)", "a", "b")) {
+            BatchUpdateException e = assertThrows(BatchUpdateException.class, queries::executeBatch);
+            assertArrayEquals(new int[] {Statement.EXECUTE_FAILED, Statement.EXECUTE_FAILED}, e.getUpdateCounts());
+        }
+        assertEquals(List.of(), values("SELECT v FROM t"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"prepared", "callable"})
+    void batchOutlastsAChangeOfTheCatalog(String kind) throws SQLException {
+        try (Statement inserts = batchOf(kind, "INSERT INTO t (v) VALUES ?", "a", "b")) {
+            ((PreparedStatement) inserts).setCharacterStream(1, new StringReader("c"));
+            // A rejected statement moves the session to another mirror.
+            assertThrows(SQLException.class, () -> statement.execute("ALTER TABLE t ADD n INT REFERENCES missing"));
+            assertArrayEquals(new int[] {1, 1}, inserts.executeBatch());
+            assertEquals(1, ((PreparedStatement) inserts).executeUpdate());
+        }
+        assertEquals(List.of("a", "b", "c"), values("SELECT v FROM t ORDER BY v"));
+    }
+
+    private Statement batchOf(String kind, String sql, String... values) throws SQLException {
+        Statement batch = switch (kind) {
+            case "text" -> connection.createStatement();
+            case "prepared" -> connection.prepareStatement(sql);
+            default -> connection.prepareCall(sql);
+        };
+        for (String value : values) {
+            if (batch instanceof PreparedStatement prepared) {
+                prepared.setString(1, value);
+                prepared.addBatch();
+            } else {
+                batch.addBatch(sql.replace("?", "'" + value + "'"));
+            }
+        }
+        return batch;
+    }
+
     @Test
     void batchRowsDoNotShareValues() throws SQLException {
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t (id, v) VALUES (?, ?)")) {
