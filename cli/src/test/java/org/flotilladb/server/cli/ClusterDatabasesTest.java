@@ -28,6 +28,9 @@ class ClusterDatabasesTest {
 
     private void serve(String directory) {
         node = ServerNode.start(NodeOptions.of(folder.resolve(directory), address), problem -> {}, notice -> {});
+        while (!node.hasCluster()) {
+            Thread.yield();
+        }
     }
 
     @AfterEach

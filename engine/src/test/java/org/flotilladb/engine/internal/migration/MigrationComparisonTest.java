@@ -142,8 +142,11 @@ class MigrationComparisonTest {
             transaction.forEach(this::onH2);
             history.addAll(transaction);
         }
-        String view = onH2("SELECT * FROM v");
-        if (Outcomes.isError(view) && !view.equals("error 42S02")) {
+        // A query of the view itself may still have its earlier plan.
+        String view = onH2("SELECT view_definition FROM information_schema.views WHERE table_name = 'V'");
+        if (!view.equals("[]")
+                && (Outcomes.isError(onH2("TABLE v"))
+                        || Outcomes.isError(onH2(view.substring(1, view.length() - 1))))) {
             // A rename may have broken the view. H2 knows its table and types only until it opens the database again.
             same("DROP VIEW v");
         }
