@@ -9,9 +9,13 @@
   </parent>
   <artifactId>flotilla-base</artifactId>
   <name>Flotilla :: base</name>
-  <description>What the SQL engine and the Regions share: files, encodings and a few types.</description>
+  <description>What the SQL engine and the Regions share: threads, files, encodings and a few types.</description>
 
   <properties><module.name>org.flotilladb.base</module.name></properties>
+
+  <dependencies>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+  </dependencies>
 
   <build>
     <plugins>
