@@ -17,6 +17,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId></dependency>

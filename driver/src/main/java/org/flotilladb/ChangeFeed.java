@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.flotilladb.ChangePages.TableName;
 import org.flotilladb.Changes.Batch;
 import org.flotilladb.Changes.Change;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.h2.api.ErrorCode;
@@ -35,7 +36,7 @@ final class ChangeFeed implements Changes.Registration {
     private final boolean takesEach;
 
     private final String name;
-    private final Thread thread;
+    private volatile Workers thread;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Opens after the first step or failure. */
@@ -73,8 +74,6 @@ final class ChangeFeed implements Changes.Registration {
         this.takesEach = takesEach;
         this.name = settings.subscription != null ? settings.subscription : settings.tables.toString();
         this.maxStepChars = settings.maxStepChars;
-        this.thread = new Thread(this::run, "flotilla-changes-" + name);
-        thread.setDaemon(true);
     }
 
     static ChangeFeed start(Changes.Settings settings, Changes.Listener listener, boolean takesEach)
@@ -82,11 +81,11 @@ final class ChangeFeed implements Changes.Registration {
         ChangeFeed feed = new ChangeFeed(settings, listener, takesEach);
         try {
             feed.begin();
-        } catch (SQLException | RuntimeException e) {
+            feed.thread = Workers.loop("flotilla-changes-" + feed.name, feed::run);
+        } catch (SQLException | RuntimeException | Error e) {
             feed.disconnect();
             throw e;
         }
-        feed.thread.start();
         if (settings.withReset && feed.turn == null) {
             waitFor(() -> feed.begun.await(MAX_WAIT_MS, TimeUnit.MILLISECONDS));
         }
@@ -121,6 +120,7 @@ final class ChangeFeed implements Changes.Registration {
         }
     }
 
+    /** If the handling of a failure fails, this runs again, from the offset. */
     private void run() {
         try (SubscriberTurn.Renewal unused = turn == null ? null : turn.renewInBackground()) {
             long pauseMs = 0;
@@ -138,11 +138,14 @@ final class ChangeFeed implements Changes.Registration {
                 begun.countDown();
             }
         } finally {
-            endStep();
-            if (turn != null && pages != null) {
-                turn.release(pages.connection());
+            try {
+                endStep();
+                if (turn != null && pages != null) {
+                    turn.release(pages.connection());
+                }
+            } finally {
+                disconnect();
             }
-            disconnect();
         }
     }
 
@@ -208,8 +211,7 @@ final class ChangeFeed implements Changes.Registration {
     }
 
     private void endStep() {
-        if (step != null) {
-            step.close();
+        try (ChangeStep unused = step) {
             step = null;
         }
     }
@@ -337,9 +339,7 @@ final class ChangeFeed implements Changes.Registration {
     @Override
     public void close() {
         closed.countDown();
-        if (!Thread.currentThread().equals(thread)) {
-            waitFor(() -> thread.join(MAX_WAIT_MS));
-        }
+        thread.awaitEnd(MAX_WAIT_MS);
     }
 
     private interface Wait {

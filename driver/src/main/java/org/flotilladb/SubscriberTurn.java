@@ -4,9 +4,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.slf4j.Logger;
@@ -20,6 +19,7 @@ final class SubscriberTurn {
     private static final Logger LOG = LoggerFactory.getLogger(Changes.class);
 
     private static final long RENEW_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long BUSY_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final Changes.Settings settings;
@@ -131,13 +131,13 @@ final class SubscriberTurn {
     }
 
     Renewal renewInBackground() {
-        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "flotilla-subscription-" + settings.subscription);
-            thread.setDaemon(true);
-            return thread;
+        Workers timer = new Workers("flotilla-subscription-" + settings.subscription, 1);
+        Renewal end = timer::finish;
+        timer.repeat(CHECK_NS, () -> {
+            renewIfBusy();
+            return CHECK_NS;
         });
-        var unused = timer.scheduleWithFixedDelay(this::renewIfBusy, 1, 1, TimeUnit.SECONDS);
-        return timer::shutdown;
+        return end;
     }
 
     private synchronized boolean isOverdue() {

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.concurrent.Future;
+import org.flotilladb.base.threads.Timers;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.cluster.CancellableWait;
-import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -69,7 +69,7 @@ public final class DatabaseAccess {
     public static void driverDeregistered() {
         try (CallerThread caller = CallerThread.enter()) {
             OpenDatabases.endUnused();
-            TimerThread.endWhenIdle();
+            Timers.endWhenIdle();
             NettyThreads.awaitSharedThread();
         }
     }
@@ -214,13 +214,13 @@ public final class DatabaseAccess {
     /** Closing stores statistics and returns values of sequences. Neither is worth a long wait for a cluster that is gone. */
     public static void closeInTime(List<SqlDatabase> databases) {
         CancellableWait requests = new CancellableWait();
-        Future<?> limit = TimerThread.after(MAX_CLOSE_MS, () -> requests.breakOff("The database was closed"));
+        Workers.Task limit = Timers.after(MAX_CLOSE_MS, () -> requests.breakOff("The database was closed"));
         requests.enter();
         try {
             databases.forEach(SqlDatabase::close);
         } finally {
             requests.leave();
-            limit.cancel(false);
+            limit.cancel();
         }
     }
 }

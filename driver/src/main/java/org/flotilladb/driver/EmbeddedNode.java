@@ -32,6 +32,9 @@ public interface EmbeddedNode extends AutoCloseable {
      */
     String failure();
 
+    /** Whether an Error, such as a full heap, has stopped the node. A restart repairs that. */
+    boolean hasStoppedByError();
+
     /** Whether another node may end now. Takes a few seconds at most. */
     boolean isReady();
 

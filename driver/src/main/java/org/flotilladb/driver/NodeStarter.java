@@ -4,6 +4,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Workers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +22,7 @@ public final class NodeStarter implements AutoCloseable {
     private final DataSource source;
 
     /** Null before the start. Guarded by this. */
-    private Thread thread;
+    private Workers thread;
 
     private volatile boolean closed;
 
@@ -36,9 +38,7 @@ public final class NodeStarter implements AutoCloseable {
     /** Returns at once. Only the first call has an effect. */
     public synchronized void start() {
         if (thread == null && !closed) {
-            thread = new Thread(this::connectUntilClosed, "flotilla-node-start");
-            thread.setDaemon(true);
-            thread.start();
+            thread = Workers.loop("flotilla-node-start", this::connectUntilClosed);
         }
     }
 
@@ -59,7 +59,8 @@ public final class NodeStarter implements AutoCloseable {
             return false;
         } catch (SQLException | RuntimeException e) {
             // The other instances may start later. A wrong password stays wrong.
-            boolean mayPass = e instanceof SQLException failure && "08001".equals(failure.getSQLState());
+            boolean mayPass = Mishaps.errorOf(e) != null
+                    || (e instanceof SQLException failure && "08001".equals(failure.getSQLState()));
             if (!closed) {
                 LOG.warn(
                         "Cannot start the node with the application{}: {}",
@@ -75,12 +76,8 @@ public final class NodeStarter implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         if (thread != null) {
-            thread.interrupt();
-            try {
-                thread.join(MAX_CLOSE_MS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            thread.close();
+            thread.awaitEnd(MAX_CLOSE_MS);
         }
     }
 }

@@ -11,15 +11,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.TemporarySpace;
+import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Parts;
+import org.flotilladb.base.threads.Repair;
+import org.flotilladb.base.threads.Timers;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.cluster.KeysRefusedException;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
-import org.flotilladb.driver.jdbc.TimerThread;
+import org.flotilladb.driver.jdbc.SqlErrors;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.driver.metrics.MetricSource;
@@ -77,9 +83,18 @@ final class OpenDatabases {
         private final AtomicInteger sessions = new AtomicInteger();
 
         private SqlDatabase database;
-        private Runnable hideMetrics = () -> {};
-        /** Null unless the key space belongs to this database. A node follows the schedules itself. */
-        private BackupSchedules backups;
+
+        /** Of the last opening. They may still be closing. */
+        private Parts parts = new Parts();
+
+        /** The one whose settings the database has. */
+        private JdbcUrl url;
+
+        /** Whether an Error has stopped the database, and it is not open again yet. */
+        private volatile boolean isInterrupted;
+
+        /** Other instances, backups and schedules need the database also while the application opens no connection. */
+        private final Repair reopening = new Repair("open a stopped database again", () -> reopen(this));
 
         /** What the last URL with such settings has said about backups, or null. */
         private RestoreSource source;
@@ -111,12 +126,19 @@ final class OpenDatabases {
             synchronized (OPEN) {
                 users++;
             }
-            return () -> {
-                // The caller is a thread of the database, and cannot wait for its end.
-                Thread closer = new Thread(() -> released(this), "flotilla-guest-end");
-                closer.setDaemon(true);
-                closer.start();
-            };
+            // The caller is a thread of the database, and cannot wait for its end.
+            AtomicBoolean hasLeft = new AtomicBoolean();
+            return new Repair("end the visit of a guest", () -> {
+                if (!hasLeft.getAndSet(true)) {
+                    released(this);
+                }
+            })::request;
+        }
+
+        private boolean needsReopening() {
+            KeySpace running = keySpace;
+            return isInterrupted
+                    || (running != null && !running.isInMemory() && Mishaps.errorOf(running.failure()) != null);
         }
     }
 
@@ -127,9 +149,12 @@ final class OpenDatabases {
         String key = key(url);
         Connection connection;
         try (CallerThread caller = CallerThread.enter()) {
+            ServiceFiles.check();
             connection = url.kind() == JdbcUrl.Kind.NODE
                     ? connectToNode(key, url)
                     : connectToOthers(key, url, loginTimeoutSeconds);
+        } catch (RuntimeException | NoClassDefFoundError e) {
+            throw SqlErrors.ofLogin(e);
         }
         ProvidedDatabase provided = ProvidedDatabase.of(key);
         if (provided != null) {
@@ -213,15 +238,11 @@ final class OpenDatabases {
                 closeIfStopped(open, url);
                 session = open.database == null ? null : sessionUnlessReplaced(open, url);
                 if (session == null) {
-                    installShutdownHook();
-                    // Other processes rely on a node, so the node and its databases stay open without connections.
-                    open.closeDelaySeconds = url.kind() == JdbcUrl.Kind.NODE ? -1 : 0;
-                    open.opener = Thread.currentThread();
-                    try {
-                        openingWarning = open(open, url, loginTimeoutSeconds);
-                    } finally {
-                        open.opener = null;
+                    if (!open.isInterrupted) {
+                        // Other processes rely on a node, so the node and its databases stay open without connections.
+                        open.closeDelaySeconds = url.kind() == JdbcUrl.Kind.NODE ? -1 : 0;
                     }
+                    openingWarning = open(open, url, loginTimeoutSeconds);
                     session = session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
                 } else {
                     openingWarning = followBackups(open, url, session);
@@ -241,11 +262,10 @@ final class OpenDatabases {
                 }
             }
             checkInit(url, keySpace, session);
-            connected = true;
             String warning = Stream.of(keySpace.warning(), openingWarning)
                     .filter(Objects::nonNull)
                     .collect(Collectors.joining(" "));
-            return new FlotillaConnection(
+            Connection connection = new FlotillaConnection(
                     session,
                     url.plain(),
                     warning.isEmpty() ? null : new SQLWarning(warning, "01000"),
@@ -254,9 +274,14 @@ final class OpenDatabases {
                     () -> keySpace.isInMemory() && hasOneUser(open),
                     () -> {
                         open.sessions.decrementAndGet();
-                        released(open);
-                        onClose.run();
+                        try {
+                            released(open);
+                        } finally {
+                            onClose.run();
+                        }
                     });
+            connected = true;
+            return connection;
         } finally {
             if (!connected) {
                 open.sessions.addAndGet(hasSession ? -1 : 0);
@@ -348,6 +373,7 @@ final class OpenDatabases {
         SqlDatabase next = SqlDatabases.open(keySpace(open.key), open.database.name(), ofDatabase);
         open.database.close();
         open.database = next;
+        open.url = url;
         next.keepStatistics();
         return session(next, url, ofSession);
     }
@@ -412,13 +438,65 @@ final class OpenDatabases {
         }
     }
 
-    /** Opens the database. Returns a warning if it may not be the one that the user wants, or null. */
+    /** Opens a database again that an Error has stopped, unless a connection has done that, or nobody needs it any more. */
+    private static void reopen(Open open) throws SQLException {
+        if (open.node != null) {
+            OpenNodes.enter(open.node);
+        }
+        try {
+            synchronized (open) {
+                if (open.needsReopening()) {
+                    close(open);
+                    if (open.isInterrupted) {
+                        open(open, open.url, 0);
+                    }
+                }
+            }
+        } finally {
+            if (open.node != null) {
+                OpenNodes.leave(open.node);
+            }
+        }
+    }
+
+    /** Opens the database. Returns a warning if it may not be the one that the user wants, or null. The caller holds its lock. */
     private static String open(Open open, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+        installShutdownHook();
+        if (!HeapReserve.isAvailable()) {
+            throw new SQLException(
+                    "The Java heap is full, so the database was not opened: try again, or increase the heap (-Xmx).",
+                    "08001",
+                    90108);
+        }
+        open.parts.close();
+        open.parts = new Parts();
+        open.opener = Thread.currentThread();
+        String warning;
+        try {
+            warning = openParts(open, url, loginTimeoutSeconds);
+        } finally {
+            open.opener = null;
+            if (open.keySpace == null) {
+                close(open);
+            }
+        }
+        open.url = url;
+        open.reopening.when(open::needsReopening);
+        if (open.isInterrupted) {
+            open.isInterrupted = false;
+            Mishaps.restarted("The database " + url.plain());
+        }
+        NewDatabases.logStart(url, open.database.name(), open.keySpace);
+        return warning;
+    }
+
+    private static String openParts(Open open, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         final long transactionBytes = transactionBytes(url);
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
             SqlDatabases.preload();
         }
-        KeySpace keySpace = openKeySpace(url, url.flag(UrlSetting.AUTO_SERVER) ? open : null, loginTimeoutSeconds);
+        KeySpace keySpace =
+                open.parts.keep(openKeySpace(url, url.flag(UrlSetting.AUTO_SERVER) ? open : null, loginTimeoutSeconds));
         if (keySpace instanceof RegionKeySpace regions) {
             // The rest of the heap is for everything else in this process.
             long allTransactionsBytes =
@@ -429,46 +507,40 @@ final class OpenDatabases {
                 regions.takeSequenceBlocks();
             }
         }
-        String openingWarning;
-        try {
-            // A key space in memory has only one database.
-            List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
-            String name = name(url, names);
-            if (url.kind() == JdbcUrl.Kind.NODE) {
-                OpenNodes.checkDefaultName(url, names);
-            }
-            NewDatabases.warnOfUnusedPassword(url, name, names);
-            open.source = DatabaseRestores.source(url.settings());
-            openingWarning = open.source != null
-                    ? DatabaseRestores.start(url, open.source, keySpace, name)
-                    : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
-            SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
-            try {
-                if (ConnectionSecurity.isEncrypted(url)) {
-                    NewDatabases.createMainIfMissing(
-                            keySpace, name, ConnectionSecurity.user(url), names, main -> session(main, url, Map.of()));
-                }
-                open.database = database;
-            } finally {
-                if (open.database == null) {
-                    database.close();
-                }
-            }
-            database.keepStatistics();
-            open.backups = keySpace.isOfThisProcess() ? StoredBackups.followSchedules(() -> keySpace) : null;
-            if (open.backups != null && keySpace instanceof RegionKeySpace regions) {
-                regions.reportBackupsOf(open.backups::failingCount);
-            } else if (url.kind() == JdbcUrl.Kind.NODE) {
-                OpenNodes.opened(url);
-            }
-        } finally {
-            if (open.database == null) {
-                keySpace.close();
-            }
+        // A key space in memory has only one database.
+        List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
+        String name = name(url, names);
+        if (url.kind() == JdbcUrl.Kind.NODE) {
+            OpenNodes.checkDefaultName(url, names);
         }
+        NewDatabases.warnOfUnusedPassword(url, name, names);
+        open.source = DatabaseRestores.source(url.settings());
+        String openingWarning = open.source != null
+                ? DatabaseRestores.start(url, open.source, keySpace, name)
+                : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
+        open.database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
+        if (ConnectionSecurity.isEncrypted(url)) {
+            NewDatabases.createMainIfMissing(
+                    keySpace, name, ConnectionSecurity.user(url), names, main -> session(main, url, Map.of()));
+        }
+        open.database.keepStatistics();
+        // A node follows the schedules itself.
+        if (keySpace.isOfThisProcess()) {
+            BackupSchedules backups = open.parts.keep(StoredBackups.followSchedules(() -> keySpace));
+            open.parts.keep(() -> {
+                if (keySpace.failure() == null) {
+                    backups.storeChanges(() -> true);
+                }
+            });
+            if (keySpace instanceof RegionKeySpace regions) {
+                regions.reportBackupsOf(backups::failingCount);
+            }
+        } else if (url.kind() == JdbcUrl.Kind.NODE) {
+            OpenNodes.opened(url);
+        }
+        open.parts.keep(EarlyClasses.initializeSoon(url.kind()));
+        open.parts.keep(MetricSources.add(MetricSource.PROCESS)::run);
         open.keySpace = keySpace;
-        open.hideMetrics = MetricSources.add(MetricSource.PROCESS);
-        NewDatabases.logStart(url, open.database.name(), keySpace);
         return openingWarning;
     }
 
@@ -590,10 +662,10 @@ final class OpenDatabases {
             }
             followCatalog(open);
             long idle = ++open.idleCount;
-            if (open.database == null || open.closeDelaySeconds == 0 || open.endsUnused) {
+            if ((open.database == null && !open.isInterrupted) || open.closeDelaySeconds == 0 || open.endsUnused) {
                 closeIfUnused(open);
             } else if (open.closeDelaySeconds > 0) {
-                TimerThread.after(TimeUnit.SECONDS.toMillis(open.closeDelaySeconds), () -> {
+                Timers.after(TimeUnit.SECONDS.toMillis(open.closeDelaySeconds), () -> {
                     synchronized (open) {
                         if (open.idleCount == idle) {
                             closeIfUnused(open);
@@ -615,7 +687,7 @@ final class OpenDatabases {
                 return;
             }
         }
-        close(open);
+        closeForGood(open);
         synchronized (OPEN) {
             if (open.users == 0) {
                 OPEN.remove(open.key, open);
@@ -624,28 +696,30 @@ final class OpenDatabases {
         }
     }
 
+    private static void closeForGood(Open open) {
+        open.reopening.close();
+        try {
+            close(open);
+        } finally {
+            open.isInterrupted = false;
+        }
+    }
+
+    /** If this throws an Error, the next call or the supervisor continues. */
     private static void close(Open open) {
         SqlDatabase database = open.database;
         KeySpace keySpace = open.keySpace;
+        open.isInterrupted = open.needsReopening();
         if (open.formerGuards == null && keySpace instanceof RegionKeySpace regions) {
             open.formerGuards = regions.client().guards();
         }
+        if (database != null) {
+            boolean isOwn = keySpace != null && keySpace.isOfThisProcess();
+            open.parts.keep(isOwn ? database::close : () -> DatabaseAccess.closeInTime(List.of(database)));
+        }
         open.keySpace = null;
         open.database = null;
-        open.hideMetrics.run();
-        open.hideMetrics = () -> {};
-        if (database != null) {
-            try (BackupSchedules backups = open.backups) {
-                if (keySpace.isOfThisProcess()) {
-                    database.close();
-                    backups.storeChanges(() -> true);
-                } else {
-                    DatabaseAccess.closeInTime(List.of(database));
-                }
-            } finally {
-                keySpace.close();
-            }
-        }
+        open.parts.close();
     }
 
     /** Closes the databases of a node before it stops. They have no connections. */
@@ -674,7 +748,7 @@ final class OpenDatabases {
                 opener.interrupt();
             }
             synchronized (open) {
-                close(open);
+                closeForGood(open);
             }
         }
     }

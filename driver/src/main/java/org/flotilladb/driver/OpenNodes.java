@@ -22,6 +22,9 @@ final class OpenNodes {
      */
     private static final long RESTART_PAUSE_NS = 10_000_000_000L;
 
+    /** The same after an Error, whose cause has usually passed. */
+    private static final long PAUSE_AFTER_ERROR_NS = 1_000_000_000L;
+
     private static final Map<Path, Running> RUNNING = new HashMap<>();
 
     /** The node of a directory. The lock of the map guards the fields without another comment. */
@@ -168,7 +171,8 @@ final class OpenNodes {
     /** Closes a failed node for a restart, or throws if the last restart was too recent. */
     private static void beginRestart(Path directory, Running running) throws SQLException {
         long nowNs = System.nanoTime();
-        long leftNs = running.restartedNs == null ? 0 : running.restartedNs + RESTART_PAUSE_NS - nowNs;
+        long pauseNs = running.node.hasStoppedByError() ? PAUSE_AFTER_ERROR_NS : RESTART_PAUSE_NS;
+        long leftNs = running.restartedNs == null ? 0 : running.restartedNs + pauseNs - nowNs;
         if (leftNs > 0) {
             throw new SQLException(
                     "The node in " + directory + " has stopped again. A connection can start it in "

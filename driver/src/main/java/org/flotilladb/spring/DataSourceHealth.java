@@ -1,12 +1,12 @@
 package org.flotilladb.spring;
 
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.driver.health.HealthCheck;
 
@@ -47,20 +47,12 @@ final class DataSourceHealth {
 
     private synchronized CompletableFuture<ClusterHealth> connect() {
         if (connecting.isDone()) {
-            CompletableFuture<ClusterHealth> result = new CompletableFuture<>();
-            Thread thread = new Thread(
-                    () -> {
-                        try (Connection connection = source.getConnection()) {
-                            known = connection.unwrap(HealthCheck.class);
-                            result.complete(known.check());
-                        } catch (SQLException | RuntimeException e) {
-                            result.completeExceptionally(e);
-                        }
-                    },
-                    "flotilla-health");
-            thread.setDaemon(true);
-            thread.start();
-            connecting = result;
+            connecting = Workers.onOwnThread("flotilla-health", () -> {
+                try (Connection connection = source.getConnection()) {
+                    known = connection.unwrap(HealthCheck.class);
+                    return known.check();
+                }
+            });
         }
         return connecting;
     }

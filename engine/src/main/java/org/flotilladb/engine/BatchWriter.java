@@ -6,8 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import org.flotilladb.base.threads.Workers;
 
 /**
  * Divides the rows of a load into transactions, and commits them on other threads while the caller reads on. With one such thread, a
@@ -31,7 +30,7 @@ public final class BatchWriter<T> implements AutoCloseable {
 
     private final int threads;
     private final Commit<T> commit;
-    private final ExecutorService workers;
+    private final Workers workers;
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
     private long pendingBytes;
 
@@ -42,11 +41,7 @@ public final class BatchWriter<T> implements AutoCloseable {
     public BatchWriter(int threads, Commit<T> commit) {
         this.threads = threads;
         this.commit = commit;
-        this.workers = Executors.newFixedThreadPool(threads, work -> {
-            Thread thread = new Thread(work, "flotilla-load");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.workers = new Workers("flotilla-load", threads);
     }
 
     /**
@@ -74,19 +69,16 @@ public final class BatchWriter<T> implements AutoCloseable {
             awaitOldest();
         }
         List<T> rows = batch;
-        pending.add(new Pending(CompletableFuture.runAsync(() -> run(rows), workers), batchBytes));
+        pending.add(new Pending(
+                workers.call(() -> {
+                    commit.run(rows);
+                    return null;
+                }),
+                batchBytes));
         pendingBytes += batchBytes;
         batch = new ArrayList<>();
         batchKeys = 0;
         batchBytes = 0;
-    }
-
-    private void run(List<T> rows) {
-        try {
-            commit.run(rows);
-        } catch (SQLException e) {
-            throw new CompletionException(e);
-        }
     }
 
     /** Returns when all rows are committed. */
@@ -116,6 +108,6 @@ public final class BatchWriter<T> implements AutoCloseable {
     @Override
     public void close() {
         pending.forEach(each -> each.outcome().exceptionally(error -> null).join());
-        workers.shutdown();
+        workers.finish();
     }
 }

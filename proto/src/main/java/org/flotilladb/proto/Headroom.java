@@ -3,8 +3,7 @@ package org.flotilladb.proto;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.lang.ref.SoftReference;
-import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.threads.HeapReserve;
 import org.objectweb.asm.ClassWriter;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
@@ -21,20 +20,6 @@ public final class Headroom {
     public static final Headroom LOOP = new Headroom(24 << 10);
 
     private static final int[] NO_VALUES = {};
-    private static final int RESERVE_PARTS = 32;
-    private static final int RESERVE_PART_BYTES =
-            (int) Math.min(128 << 10, Runtime.getRuntime().maxMemory() / 1024);
-    private static final long MAX_HEAP_WAIT_NS = 2_000_000_000L;
-    private static final long HEAP_PAUSE_NS = 50_000_000L;
-
-    /** A heap that stays nearly full must not delay each round. */
-    private static final long WITHOUT_RESERVE_NS = 10_000_000_000L;
-
-    /** The JVM frees this before it throws an OutOfMemoryError, so work that has begun can end. */
-    private static volatile SoftReference<byte[][]> reserve = new SoftReference<>(null);
-
-    private static volatile long nextAttemptNs = System.nanoTime();
-
     /** No constant, so that the compiler does not move the large frame to a caller. */
     private final MethodHandle largeFrame;
 
@@ -83,37 +68,9 @@ public final class Headroom {
     public boolean isAvailable() {
         try {
             requireStack();
-            return hasHeap();
+            return HeapReserve.isAvailable();
         } catch (StackOverflowError e) {
             return false;
         }
-    }
-
-    /** Returns whether the process has its reserve of heap. */
-    public static boolean hasHeap() {
-        if (reserve.get() != null) {
-            return true;
-        }
-        try {
-            reserve = new SoftReference<>(new byte[RESERVE_PARTS][RESERVE_PART_BYTES]);
-            return true;
-        } catch (OutOfMemoryError e) {
-            return false;
-        }
-    }
-
-    /** Waits for a short time if the heap is full. The thread that has filled it usually fails and frees it. */
-    public static void awaitHeap() {
-        if (reserve.get() != null || System.nanoTime() - nextAttemptNs < 0 || hasHeap()) {
-            return;
-        }
-        long beganNs = System.nanoTime();
-        do {
-            if (System.nanoTime() - beganNs > MAX_HEAP_WAIT_NS) {
-                nextAttemptNs = System.nanoTime() + WITHOUT_RESERVE_NS;
-                return;
-            }
-            LockSupport.parkNanos(HEAP_PAUSE_NS);
-        } while (!hasHeap());
     }
 }

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
-import org.flotilladb.driver.jdbc.TimerThread;
+import org.flotilladb.base.threads.Timers;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -208,7 +208,7 @@ class ProcessShutdownTest {
                         .execute("CREATE TABLE t AS SELECT REPEAT('x', 100000) v FROM SYSTEM_RANGE(1, 400)");
             }
             System.out.println("closed " + ofDatabases(hooks));
-            TimerThread.endWhenIdle();
+            Timers.endWhenIdle();
             for (Thread thread : Thread.getAllStackTraces().keySet()) {
                 if (thread.getName().startsWith("flotilla")) {
                     thread.join();

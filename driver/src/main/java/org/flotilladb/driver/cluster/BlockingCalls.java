@@ -6,13 +6,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Timers;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.ResponseWait;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
-import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.h2.message.DbException;
 import org.jspecify.annotations.Nullable;
 
@@ -21,16 +22,23 @@ import org.jspecify.annotations.Nullable;
  * the key space. Safe for use by many threads.
  */
 public final class BlockingCalls {
-    private static final long CHECK_INTERVAL_MS = 500;
-    private static final long LOST_AFTER_MS = 3000;
-    /** The last Error that has ended a task of a client. */
-    private static volatile @Nullable Error lastError;
 
     private BlockingCalls() {}
 
     /** Waits for the response of a request that can be cancelled. */
     public static <T> T await(CompletableFuture<T> response) {
         return await(response, false);
+    }
+
+    /** Like {@link #awaitSql(CompletableFuture)}, but returns {@code late} at a deadline. */
+    public static <T> T awaitSql(CompletableFuture<T> response, long deadlineNs, T late) throws SQLException {
+        Workers.Task limit = Timers.after(
+                TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()) + 1, () -> response.complete(late));
+        try {
+            return awaitSql(response);
+        } finally {
+            limit.cancel();
+        }
     }
 
     /** Like {@link #await(CompletableFuture)}, with the errors of JDBC. */
@@ -87,11 +95,6 @@ public final class BlockingCalls {
                 cause);
     }
 
-    /** Ends the present waits of this process after an Error in a task. It is unknown which of them needed the task. */
-    static void failWaiting(Error error) {
-        lastError = error;
-    }
-
     /**
      * Waits like {@link CompletableFuture#get()}.
      *
@@ -99,18 +102,13 @@ public final class BlockingCalls {
      */
     static <T> T awaitResponse(CompletableFuture<T> response, @Nullable Runnable onInterrupt)
             throws ExecutionException, InterruptedException {
-        Error before = lastError;
+        long beganNs = System.nanoTime();
         boolean interrupted = false;
         ResponseWait.begin(response);
         try {
-            for (long waitedMs = CHECK_INTERVAL_MS; ; waitedMs += CHECK_INTERVAL_MS) {
+            while (true) {
                 try {
-                    return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
-                } catch (TimeoutException e) {
-                    if (lastError != before) {
-                        throw new ExecutionException(lastError);
-                    }
-                    failIfResponseMayBeLost(waitedMs);
+                    return Waits.result(response, beganNs);
                 } catch (InterruptedException e) {
                     if (onInterrupt == null) {
                         throw e;
@@ -123,15 +121,6 @@ public final class BlockingCalls {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
-        }
-    }
-
-    /** A Store in this process fails its requests after an Error, but may lack the memory for that too. */
-    private static void failIfResponseMayBeLost(long waitedMs) throws ExecutionException {
-        long sentNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMs + LOST_AFTER_MS);
-        Error error = waitedMs < LOST_AFTER_MS ? null : ThreadScheduler.errorSince(sentNs);
-        if (error != null) {
-            throw new ExecutionException(error);
         }
     }
 

@@ -25,6 +25,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Repair;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
@@ -34,7 +37,6 @@ import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.factory.IndexInfo;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CallerThread;
-import org.flotilladb.proto.Headroom;
 import org.h2.message.DbException;
 
 /**
@@ -57,6 +59,8 @@ public final class FlotillaConnection implements Connection {
     private volatile String whyClosed = "The connection is closed.";
     private volatile SQLWarning warnings;
     private volatile int networkTimeoutMs;
+    private final Repair ending = new Repair("close a connection", this::end);
+    private final AtomicBoolean hasEnded = new AtomicBoolean();
     private volatile boolean readOnly;
     private volatile int holdability = ResultSet.HOLD_CURSORS_OVER_COMMIT;
 
@@ -88,7 +92,7 @@ public final class FlotillaConnection implements Connection {
             Runnable onClose) {
         this.aloneInMemory = aloneInMemory;
         this.session = session;
-        this.statements = new StatementExecutor(session);
+        this.statements = new StatementExecutor(session, this::closeDamaged);
         this.url = url;
         this.warnings = warnings;
         this.validation = validation;
@@ -114,7 +118,7 @@ public final class FlotillaConnection implements Connection {
 
     /** A statement that fills the last bytes of the heap would endanger the Store. Calls that end a transaction free memory, and may run. */
     private SqlSession sessionWithHeap() throws SQLException {
-        if (!Headroom.hasHeap()) {
+        if (!HeapReserve.isAvailable()) {
             throw new SQLException(
                     "The Java heap is full, so the statement was not run: increase the heap (-Xmx).", "53200", 90108);
         }
@@ -193,19 +197,35 @@ public final class FlotillaConnection implements Connection {
     private void breakOff(String why) {
         if (closed.compareAndSet(false, true)) {
             whyClosed = why + ". The connection is closed: open another one.";
-            statements.breakOff(why);
-            // The running statement may take long to end.
-            Thread closer = new Thread(this::end, "flotilla-abort");
-            closer.setDaemon(true);
-            closer.start();
+            try {
+                statements.breakOff(why);
+            } finally {
+                // The running statement may take long to end.
+                ending.request();
+            }
         }
     }
 
+    private void closeDamaged() {
+        if (!closed.getAndSet(true)) {
+            ending.request();
+        }
+    }
+
+    /** A session that stayed open would keep its locks. So this runs again after a lack of memory. */
     private void end() {
+        boolean mustRepeat = false;
         try {
             statements.close();
+        } catch (RuntimeException | Error e) {
+            mustRepeat = Mishaps.errorOf(e) instanceof VirtualMachineError;
+            throw e;
         } finally {
-            onClose.run();
+            if (mustRepeat) {
+                ending.request();
+            } else if (!hasEnded.getAndSet(true)) {
+                onClose.run();
+            }
         }
     }
 
@@ -388,6 +408,9 @@ public final class FlotillaConnection implements Connection {
             if (closed.compareAndSet(false, true)) {
                 end();
             }
+        } catch (OutOfMemoryError e) {
+            // Another thread closes it.
+            closeDamaged();
         }
     }
 

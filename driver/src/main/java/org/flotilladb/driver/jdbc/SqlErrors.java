@@ -6,19 +6,52 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.SQLTransientConnectionException;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.driver.csv.CsvException;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.jdbc.JdbcException;
+import org.h2.message.DbException;
+import org.h2.mvstore.MVStoreException;
 
 /**
  * Converts errors to the exception class that JDBC defines for their SQLState. {@link StatementExecutor} calls it for each error of a
  * statement, on the thread of the application.
  */
-final class SqlErrors {
+public final class SqlErrors {
     private SqlErrors() {}
 
+    /** Converts what has escaped from the parts below a connection. Returns null for any other exception. */
+    static SQLException ofStoppedPart(RuntimeException e) {
+        if (e instanceof KeySpaceException keys) {
+            return keys.toSqlException();
+        }
+        if (e instanceof DbException h2) {
+            return h2.getSQLException();
+        }
+        return e instanceof MVStoreException
+                ? new SQLException(
+                        "H2 has stopped (" + e.getMessage() + "): open another connection.", "08006", 90067, e)
+                : null;
+    }
+
+    /** Converts an unchecked failure of a login. */
+    public static SQLException ofLogin(Throwable failure) {
+        checkClasses(failure);
+        String need = Mishaps.needOfNewJvm();
+        return new SQLException(need != null ? need : "Cannot open a connection: " + failure, "08001", 90067, failure);
+    }
+
+    private static void checkClasses(Throwable failure) {
+        Error error = Mishaps.errorOf(failure);
+        if (error != null) {
+            Mishaps.checkClass(error);
+        }
+    }
+
     static SQLException forUser(SQLException e) {
+        checkClasses(e);
         if (e instanceof JdbcException h2) {
             h2.setSQL(CsvCalls.forUser(h2.getSQL()));
         }

@@ -2,14 +2,16 @@ package org.flotilladb.driver.jdbc;
 
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.Timers;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.proto.CallerThread;
+import org.h2.api.ErrorCode;
 import org.h2.engine.Session;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
@@ -24,6 +26,7 @@ final class StatementExecutor {
     private static final long GRACE_MS = 2000;
 
     private final SqlSession session;
+    private final Runnable onDamage;
     private final CancellableWait waitGuard = new CancellableWait();
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -35,7 +38,9 @@ final class StatementExecutor {
     private boolean cancelled;
     private String broken;
 
-    StatementExecutor(SqlSession session) {
+    /** @param onDamage closes the connection, without an allocation */
+    StatementExecutor(SqlSession session, Runnable onDamage) {
+        this.onDamage = onDamage;
         this.session = session;
     }
 
@@ -62,11 +67,10 @@ final class StatementExecutor {
                 owner = by == null ? this : by;
                 cancelled = false;
             }
-            Future<?> limit =
-                    timeoutMs == 0 ? null : TimerThread.after(timeoutMs, () -> cancel(by == null ? this : by));
-            Future<?> networkLimit = networkTimeoutMs == 0 ? null : TimerThread.after(networkTimeoutMs, onBreak);
+            Workers.Task limit = timeoutMs == 0 ? null : Timers.after(timeoutMs, () -> cancel(by == null ? this : by));
+            Workers.Task networkLimit = networkTimeoutMs == 0 ? null : Timers.after(networkTimeoutMs, onBreak);
             try {
-                return work.run();
+                return converted(work);
             } catch (SQLException e) {
                 SQLException error = forUser(e);
                 if (String.valueOf(error.getSQLState()).startsWith("08")) {
@@ -81,6 +85,27 @@ final class StatementExecutor {
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    private <T> T converted(Work<T> work) throws SQLException {
+        try {
+            return work.run();
+        } catch (RuntimeException e) {
+            SQLException known = SqlErrors.ofStoppedPart(e);
+            if (known == null) {
+                throw e;
+            }
+            throw known;
+        } catch (OutOfMemoryError e) {
+            // The engine reports a full heap itself, after a rollback. Here even that has failed, so the session may
+            // have half a statement.
+            onDamage.run();
+            throw new SQLException(
+                    "The Java heap was full, so the outcome of this call is unknown, and the connection is closed: check the data before you repeat it, and increase the heap (-Xmx).",
+                    "08007",
+                    ErrorCode.OUT_OF_MEMORY,
+                    e);
         }
     }
 
@@ -123,9 +148,9 @@ final class StatementExecutor {
         }
     }
 
-    private static void cancelTimer(Future<?> timer) {
+    private static void cancelTimer(Workers.Task timer) {
         if (timer != null) {
-            timer.cancel(false);
+            timer.cancel();
         }
     }
 

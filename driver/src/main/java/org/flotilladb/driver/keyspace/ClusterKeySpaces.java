@@ -15,7 +15,6 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.cluster.BlockingCalls;
-import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.driver.cluster.ClusterIdentityCheck;
 import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.driver.cluster.KeysRefusedException;
@@ -72,11 +71,7 @@ public final class ClusterKeySpaces {
         NettyTransport transport = network.transport();
         SystemClock clock = new SystemClock();
         ClientEnvironment environment = new ClientEnvironment(
-                clock,
-                new ClientScheduler(network.scheduler()),
-                SeededRandom.fromSystem(),
-                new RelayingTransport(transport, clock),
-                null);
+                clock, network.scheduler(), SeededRandom.fromSystem(), new RelayingTransport(transport, clock), null);
         ClientSettings defaults = ClientSettings.of(hosts);
         ClientSettings settings =
                 new ClientSettings(hosts, operationTimeoutMs, defaults.requestTimeoutMs(), defaults.lockTtlMs());
@@ -128,8 +123,7 @@ public final class ClusterKeySpaces {
         ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
         TransactionClient client = new TransactionClient(
                 ClientSettings.of(stores),
-                new ClientEnvironment(
-                        new SystemClock(), new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, null));
+                new ClientEnvironment(new SystemClock(), scheduler, SeededRandom.fromSystem(), transport, null));
         client.named(thisProcess());
         GuestTransport forListening = new GuestTransport(network.sibling(GuestTransport.POLICY), host);
         RegionKeySpace keySpace = new RegionKeySpace(

@@ -13,6 +13,7 @@ import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.region.client.TransactionClient;
+import org.flotilladb.region.runtime.Scheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Keeps one request waiting at a node, whose response brings the next question: nothing can connect to a client. Its steps follow one
  * another on the scheduler of the client.
  */
-final class InquiryListener {
+final class InquiryListener implements Scheduler.Resumable {
     private static final Logger LOG = LoggerFactory.getLogger(InquiryListener.class);
 
     /** Longer than a node holds the request. */
@@ -42,6 +43,9 @@ final class InquiryListener {
 
     private volatile boolean isStopped;
 
+    /** Only the newest series of requests goes on. */
+    private volatile int series;
+
     InquiryListener(
             TransactionClient client,
             MessageTransport transport,
@@ -61,23 +65,31 @@ final class InquiryListener {
 
     /** Returns what stops it. */
     Runnable start() {
-        listen(ListenRequest.newBuilder());
+        client.environment().scheduler().afterMishaps(this);
+        listen(ListenRequest.newBuilder(), series);
         return this::stop;
     }
 
-    private void listen(ListenRequest.Builder request) {
-        if (isStopped) {
+    @Override
+    public synchronized void resume() {
+        int next = series + 1;
+        series = next;
+        listen(ListenRequest.newBuilder(), next);
+    }
+
+    private void listen(ListenRequest.Builder request, int ofSeries) {
+        if (isStopped || ofSeries != series) {
             return;
         }
         if (!isPossible(client)) {
             // The version arrives with a timestamp, and an idle application takes none.
-            var unused = client.placement().timestamp().whenComplete((timestamp, failure) -> listenLater());
+            var unused = client.placement().timestamp().whenComplete((timestamp, failure) -> listenLater(ofSeries));
             return;
         }
         String to = node != null ? node : nextNode();
         node = to;
         var unused = send(to, identity.toBuilder().setListen(request.setName(name)))
-                .thenAccept(reply -> client.environment().scheduler().execute(() -> receive(reply)));
+                .thenAccept(reply -> client.environment().scheduler().execute(() -> receive(reply, ofSeries)));
     }
 
     /** The leader of the Placement Driver comes first, because it has just answered. Another node may still be starting. */
@@ -90,11 +102,11 @@ final class InquiryListener {
     }
 
     /** An answer leaves before the stop: FLOTILLA_TERMINATE may close the last connection, and with it the database. */
-    private synchronized void receive(Reply reply) {
+    private synchronized void receive(Reply reply, int ofSeries) {
         if (!reply.response().getPlacementResponse().hasInquiry()) {
             node = null;
             isStopped |= reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.CLOSED;
-            listenLater();
+            listenLater(ofSeries);
             return;
         }
         pauseNs = FIRST_PAUSE_NS;
@@ -109,11 +121,11 @@ final class InquiryListener {
             // The other instance reports this one as silent.
             LOG.debug("A question of another instance has no answer", e);
         }
-        listen(next);
+        listen(next, ofSeries);
     }
 
-    private void listenLater() {
-        client.environment().scheduler().schedule(pauseNs, () -> listen(ListenRequest.newBuilder()));
+    private void listenLater(int ofSeries) {
+        client.environment().scheduler().schedule(pauseNs, () -> listen(ListenRequest.newBuilder(), ofSeries));
         pauseNs = Math.min(MAX_PAUSE_NS, 2 * pauseNs);
     }
 

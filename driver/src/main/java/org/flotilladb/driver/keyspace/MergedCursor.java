@@ -3,6 +3,8 @@ package org.flotilladb.driver.keyspace;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.region.client.Transaction;
@@ -43,6 +45,9 @@ final class MergedCursor implements KeyCursor {
     private boolean ended;
     /** The next page, if it was requested ahead. */
     private CompletableFuture<Page> ahead;
+
+    /** After a mishap, that page may never come. */
+    private long aheadEpoch;
 
     /** The caller has said that the next page is all that it needs. */
     private boolean needsOnePage;
@@ -168,6 +173,7 @@ final class MergedCursor implements KeyCursor {
             if (ended) {
                 return false;
             }
+            ahead = aheadEpoch == Mishaps.epoch() ? ahead : null;
             Page next = ahead != null
                     ? calls.await(ahead)
                     : transaction.tryScan(start, end, reverse, pageRows, localBytes, readTs);
@@ -188,6 +194,7 @@ final class MergedCursor implements KeyCursor {
             if (page.isEmpty() && !ended) {
                 calls.checkCanceled();
             }
+            aheadEpoch = Mishaps.epoch();
             ahead = ended || needsOnePage || !transaction.mayScanAhead() ? null : readAhead(isLocal);
             needsOnePage = false;
         }
@@ -200,17 +207,10 @@ final class MergedCursor implements KeyCursor {
         if (isBulk && hasTimestamp && transaction.client().hasLocalNode()) {
             // A page takes much longer than the start of a thread, and so no pool outlives the database.
             // The position does not change before the page has arrived, unless nextFrom drops that page.
-            return CompletableFuture.supplyAsync(this::requestPage, MergedCursor::startThread)
-                    .thenCompose(read -> read);
+            return Workers.onOwnThread("flotilla-read-ahead", this::requestPage).thenCompose(read -> read);
         }
         // A scan that has come so far will probably continue.
         return !wasLocal && pageRows >= MAX_PAGE_ROWS ? requestPage() : null;
-    }
-
-    private static void startThread(Runnable read) {
-        Thread thread = new Thread(read, "flotilla-read-ahead");
-        thread.setDaemon(true);
-        thread.start();
     }
 
     private CompletableFuture<Page> requestPage() {

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.read.PushdownPage;
@@ -40,6 +41,10 @@ final class ProgramCursor implements ResultCursor {
         private byte[] from;
 
         private CompletableFuture<PushdownPage> request;
+
+        /** After a mishap, the response may never come. */
+        private long requestEpoch;
+
         private long unusedBytes;
 
         Part(byte[] from, byte[] end) {
@@ -139,7 +144,9 @@ final class ProgramCursor implements ResultCursor {
     }
 
     private void send(Part part) {
-        if (part.request == null && part.from != null && part.unusedBytes < MAX_UNUSED_BYTES) {
+        boolean isPending = part.request != null && part.requestEpoch == Mishaps.epoch();
+        if (!isPending && part.from != null && part.unusedBytes < MAX_UNUSED_BYTES) {
+            part.requestEpoch = Mishaps.epoch();
             part.request = reads.evaluate(part.from, part.end, requestRows, MAX_PAGE_BYTES, program);
         }
     }

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.base.TemporarySpace;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.driver.health.ClusterHealth;
@@ -66,6 +67,7 @@ public final class RegionKeySpace implements KeySpace {
     private final RegionHistory history;
     private final Function<AuditRequest, CompletableFuture<?>> audit;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private boolean isReleased;
     private volatile boolean takesBlocks;
     private volatile String directory = "";
     private volatile IntSupplier failingBackups = () -> 0;
@@ -77,7 +79,7 @@ public final class RegionKeySpace implements KeySpace {
      * @param status returns the status of the nodes
      * @param failure returns the reason why the Stores of this process have stopped, or null
      * @param warning returns a warning for new connections, or null
-     * @param onClose closes the resources of the client; runs once
+     * @param onClose closes the resources of the client; runs until it has succeeded once
      */
     public RegionKeySpace(
             TransactionClient client,
@@ -328,6 +330,9 @@ public final class RegionKeySpace implements KeySpace {
 
     /** See {@link HealthCheck}. */
     public ClusterHealth health() {
+        if (Mishaps.needOfNewJvm() != null) {
+            return ClusterHealth.without(Mishaps.needOfNewJvm());
+        }
         KeySpaceException stopped = failure();
         if (stopped != null || closed.get()) {
             return ClusterHealth.without(stopped != null ? stopped.getMessage() : HealthCheck.CLOSED);
@@ -364,7 +369,13 @@ public final class RegionKeySpace implements KeySpace {
         if (closed.compareAndSet(false, true)) {
             client.sendDeferredCommit();
             client.withdrawTransactions();
-            onClose.run();
+        }
+        // After an Error, the next call continues.
+        synchronized (closed) {
+            if (!isReleased) {
+                onClose.run();
+                isReleased = true;
+            }
         }
     }
 }

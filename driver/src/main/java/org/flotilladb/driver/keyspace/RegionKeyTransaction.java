@@ -5,13 +5,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Timers;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.engine.Progress;
@@ -454,16 +456,32 @@ final class RegionKeyTransaction implements StatementTransaction {
 
     private Void awaitCommit() {
         long lockWaitMs = mode.explicit() ? transaction.client().operationTimeoutMs() : mode.lockTimeoutMs();
-        CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, Thread.currentThread());
-        if (!outcome.isDone() && transaction.buffer().isLarge()) {
-            tellProgress(outcome);
+        try {
+            CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, Thread.currentThread());
+            if (!outcome.isDone() && transaction.buffer().isLarge()) {
+                tellProgress(outcome);
+            }
+            return BlockingCalls.awaitOutcome(outcome);
+        } catch (RuntimeException | Error e) {
+            if (Mishaps.errorOf(e) != null) {
+                transaction.giveUp(e);
+            }
+            throw e;
         }
-        return BlockingCalls.awaitOutcome(outcome);
     }
 
     private void tellProgress(CompletableFuture<Void> outcome) {
         CompletableFuture<Boolean> end = outcome.handle((done, failure) -> true);
-        while (!BlockingCalls.awaitOutcome(end.copy().completeOnTimeout(false, PROGRESS_MS, TimeUnit.MILLISECONDS))) {
+        long beganNs = System.nanoTime();
+        while (true) {
+            Error loss = Mishaps.lossSince(beganNs);
+            CompletableFuture<Boolean> step =
+                    loss == null || end.isDone() ? end.copy() : CompletableFuture.failedFuture(loss);
+            Workers.Task limit = Timers.after(PROGRESS_MS, () -> step.complete(false));
+            if (BlockingCalls.awaitOutcome(step)) {
+                limit.cancel();
+                return;
+            }
             try {
                 Progress.tell(() -> "Committing: " + Math.max(0, commitPercent()) + " %");
             } catch (RuntimeException e) {

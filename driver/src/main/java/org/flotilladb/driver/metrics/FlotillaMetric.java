@@ -8,6 +8,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.engine.SqlCounters;
 import org.flotilladb.engine.SqlCounters.SqlEvent;
 import org.flotilladb.engine.SqlCounters.StatementKind;
@@ -174,6 +175,16 @@ public record FlotillaMetric(
                     .of(key(SqlEvent.SLOW_STATEMENT)),
             counter(PROCESS, "local.queries", NONE, "Queries that needed no request")
                     .of("local_queries"),
+            counter(PROCESS, "full.heaps", NONE, "Times that the Java heap was found full")
+                    .of("full_heaps"),
+            counter(
+                            PROCESS,
+                            "thread.errors",
+                            NONE,
+                            "Errors of the JVM and stalls that have interrupted Flotilla's own work")
+                    .of("thread_errors"),
+            counter(PROCESS, "restarts", NONE, "Nodes and databases that were opened again after such an error")
+                    .of("restarts"),
             gauge(SURVEY, "disk.available", BYTES, "Free space for the data directory")
                     .of("disk_available_bytes"),
             gauge(SURVEY, "disk.capacity", BYTES, "Size of its disk, or MAX_DISK_BYTES")
@@ -257,6 +268,9 @@ public record FlotillaMetric(
     /** The values of the scope {@code PROCESS}, by their keys. */
     public static Map<String, Long> ofProcess() {
         Map<String, Long> values = new HashMap<>();
+        values.put("full_heaps", Mishaps.fullHeaps());
+        values.put("thread_errors", Mishaps.errors());
+        values.put("restarts", Mishaps.restarts());
         for (StatementKind kind : StatementKind.values()) {
             SqlCounters.Durations durations = SqlCounters.durations(kind);
             values.put("statements_" + lower(kind), durations.count());

@@ -2,17 +2,18 @@ package org.flotilladb.driver.metrics;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.metrics.FlotillaMetric.MetricScope;
 import org.flotilladb.driver.metrics.FlotillaMetric.MetricSeries;
 import org.flotilladb.engine.factory.BackgroundWork;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.proto.NodeStatusResponse;
-import org.jspecify.annotations.Nullable;
 
 /** The values of this process, or of one of its nodes. It reads them when they are wanted, and keeps them briefly. Thread-safe. */
 public final class MetricSource {
@@ -36,7 +37,7 @@ public final class MetricSource {
     private boolean hasSurvey;
 
     /** Without a majority it may take long. No second one begins meanwhile. */
-    private @Nullable Thread surveyor;
+    private CompletableFuture<?> surveying = CompletableFuture.completedFuture(null);
 
     private final Map<String, Long> surveyed = new ConcurrentHashMap<>();
 
@@ -99,25 +100,16 @@ public final class MetricSource {
     }
 
     private void awaitSurvey() {
-        if (surveyor != null && surveyor.isAlive()) {
+        if (!surveying.isDone()) {
             return;
         }
         surveyed.clear();
-        surveyor = new Thread(
-                () -> {
-                    try {
-                        survey.accept(surveyed);
-                    } catch (KeySpaceException e) {
-                        // The remaining values are absent, and other metrics show the cause.
-                    }
-                },
-                "flotilla-metrics");
-        surveyor.setDaemon(true);
-        surveyor.start();
-        try {
-            surveyor.join(SURVEY_TIMEOUT_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        // After a failure the remaining values are absent, and other metrics show the cause.
+        CompletableFuture<Boolean> next = Workers.onOwnThread("flotilla-metrics", () -> {
+            survey.accept(surveyed);
+            return true;
+        });
+        surveying = next;
+        Waits.resultOr(next, SURVEY_TIMEOUT_MS, false);
     }
 }

@@ -3,6 +3,8 @@ package org.flotilladb.driver.metrics;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.flotilladb.base.threads.Workers;
 
 /** The sources of this process, and what shows them. JMX has them while a database or a node is open. Thread-safe. */
 public final class MetricSources {
@@ -16,9 +18,7 @@ public final class MetricSources {
 
     private static final MetricExporter JMX = source -> {
         MetricsBean bean = new MetricsBean(source);
-        Thread later = new Thread(null, () -> bean.registerAfter(JMX_DELAY_MS), "flotilla-jmx", 0, false);
-        later.setDaemon(true);
-        later.start();
+        Workers.loop("flotilla-jmx", () -> bean.registerAfter(JMX_DELAY_MS));
         return bean::unregister;
     };
 
@@ -30,12 +30,17 @@ public final class MetricSources {
 
     private MetricSources() {}
 
-    /** Returns what removes the source. It must run once. */
+    /** Returns what removes the source. It may run again. */
     public static synchronized Runnable add(MetricSource source) {
         if (SOURCES.merge(source, 1, Integer::sum) == 1) {
             SHOWN.forEach((exporter, shown) -> shown.put(source, exporter.show(source)));
         }
-        return () -> remove(source);
+        AtomicBoolean isRemoved = new AtomicBoolean();
+        return () -> {
+            if (!isRemoved.getAndSet(true)) {
+                remove(source);
+            }
+        };
     }
 
     private static synchronized void remove(MetricSource source) {

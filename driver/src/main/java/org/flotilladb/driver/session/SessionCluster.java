@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.driver.health.ClusterHealth;
@@ -98,17 +99,17 @@ public final class SessionCluster implements AutoCloseable {
             throw e;
         }
         guards.passTo(network.scheduler());
-        ping();
+        network.scheduler().repeat(PING_INTERVAL_NS, this::ping);
     }
 
     /** The transport closes a connection on which a request gets no byte back. */
-    private void ping() {
+    private boolean ping() {
         nodes.forEach((address, node) -> {
             if (!node.waiting.isEmpty()) {
                 var unused = probe(address);
             }
         });
-        network.scheduler().schedule(PING_INTERVAL_NS, this::ping);
+        return true;
     }
 
     /** Whether a node has ended the login, so that new sessions need other connections. */
@@ -118,6 +119,9 @@ public final class SessionCluster implements AutoCloseable {
 
     /** See {@link HealthCheck}. */
     public ClusterHealth health() {
+        if (Mishaps.needOfNewJvm() != null) {
+            return ClusterHealth.without(Mishaps.needOfNewJvm());
+        }
         if (isClosed || hasLoginEnded()) {
             return ClusterHealth.without(HealthCheck.CLOSED);
         }

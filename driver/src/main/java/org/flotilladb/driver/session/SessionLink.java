@@ -11,6 +11,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.Envelope;
@@ -367,6 +369,10 @@ final class SessionLink {
                 try {
                     return isCancelled ? BlockingCalls.awaitOutcome(reply) : BlockingCalls.await(reply);
                 } catch (DbException | KeySpaceException e) {
+                    if (Mishaps.errorOf(e) != null) {
+                        // The reply may be lost.
+                        throw e;
+                    }
                     isCancelled = true;
                     var unused = send(at, SessionAction.SESSION_CANCEL, number);
                     return BlockingCalls.awaitOutcome(reply);
@@ -477,11 +483,7 @@ final class SessionLink {
                 throw unavailable(
                         "No node opens a session: " + String.join("; ", new LinkedHashSet<>(reasons.values())) + ".");
             }
-            awaitOpen(
-                    new CompletableFuture<Reply>()
-                            .completeOnTimeout(
-                                    new Reply(Envelope.getDefaultInstance(), null), pauseMs, TimeUnit.MILLISECONDS),
-                    deadlineNs(timeoutMs));
+            BlockingCalls.awaitSql(new CompletableFuture<>(), deadlineNs(pauseMs), true);
         }
     }
 
@@ -497,8 +499,7 @@ final class SessionLink {
         Reply late = new Reply(
                 Envelope.getDefaultInstance(),
                 new Failure(Failure.Kind.TIMED_OUT, "no answer in time; a login needs a majority of the nodes"));
-        Reply reply = BlockingCalls.awaitSql(
-                response.completeOnTimeout(late, deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
+        Reply reply = BlockingCalls.awaitSql(response, deadlineNs, late);
         Failure failure = reply.failure();
         if (failure != null && failure.kind() == Failure.Kind.CLOSED) {
             throw loginEnded(failure);
@@ -580,9 +581,7 @@ final class SessionLink {
         Place former = place;
         place = null;
         if (former != null) {
-            send(former, SessionAction.SESSION_CLOSE, 0)
-                    .completeOnTimeout(null, inTransaction ? MAX_PAUSE_MS : 0, TimeUnit.MILLISECONDS)
-                    .join();
+            Waits.hasEnded(send(former, SessionAction.SESSION_CLOSE, 0), inTransaction ? MAX_PAUSE_MS : 0);
         }
     }
 }

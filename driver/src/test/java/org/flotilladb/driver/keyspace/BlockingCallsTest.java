@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.ThreadFaults;
 import org.flotilladb.driver.cluster.BlockingCalls;
-import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.junit.jupiter.api.Tag;
@@ -26,33 +24,13 @@ class BlockingCallsTest {
     }
 
     @Test
-    void errorInTaskOfClientEndsWaitForCommit() {
-        FutureTask<Void> commit = new FutureTask<>(() -> BlockingCalls.awaitOutcome(new CompletableFuture<>()));
-        Thread thread = new Thread(commit);
-        thread.start();
-        while (thread.getState() != Thread.State.TIMED_WAITING) {
-            Thread.onSpinWait();
-        }
-        try (ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
-            new ClientScheduler(scheduler).execute(() -> {
+    @Tag("heavy")
+    void errorInAnyTaskEndsTheWaitForACommit() {
+        try (ThreadFaults unused = new ThreadFaults();
+                ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
+            scheduler.execute(() -> {
                 throw new NoSuchMethodError("in a test");
             });
-            Throwable failure =
-                    assertThrows(ExecutionException.class, commit::get).getCause();
-            assertEquals(FailureKind.UNKNOWN_OUTCOME, ((KeySpaceException) failure).kind());
-        }
-    }
-
-    @Test
-    @Tag("heavy")
-    void fullHeapInTaskOfStoreEndsLaterWaitForCommit() {
-        try (ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
-            CompletableFuture<Error> failed = new CompletableFuture<>();
-            scheduler.onError(failed::complete);
-            scheduler.execute(() -> {
-                throw new OutOfMemoryError("in a test");
-            });
-            failed.join();
             KeySpaceException e =
                     assertThrows(KeySpaceException.class, () -> BlockingCalls.awaitOutcome(new CompletableFuture<>()));
             assertEquals(FailureKind.UNKNOWN_OUTCOME, e.kind());

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.threads.Workers;
 import org.h2.jdbc.JdbcConnection;
 
 /**
@@ -14,7 +15,7 @@ import org.h2.jdbc.JdbcConnection;
  */
 final class H2Preloader {
     /** Null before {@link #start}. */
-    private static volatile CompletableFuture<Void> loaded;
+    private static volatile CompletableFuture<Boolean> loaded;
 
     private H2Preloader() {}
 
@@ -23,30 +24,24 @@ final class H2Preloader {
         if (loaded != null || Runtime.getRuntime().availableProcessors() == 1) {
             return;
         }
-        loaded = CompletableFuture.runAsync(H2Preloader::runQuery, task -> {
-                    Thread thread = new Thread(task, "flotilla-preload");
-                    thread.setDaemon(true);
-                    thread.start();
-                })
-                .exceptionally(failure -> null);
+        loaded = Workers.onOwnThread("flotilla-preload", H2Preloader::runQuery).exceptionally(failure -> null);
     }
 
     /** Must precede the use of H2. Its classes refer to each other, and two threads that initialize them can deadlock. */
     static void await() {
-        CompletableFuture<Void> loading = loaded;
+        CompletableFuture<Boolean> loading = loaded;
         if (loading != null) {
             loading.join();
         }
     }
 
-    private static void runQuery() {
+    /** The real database has the same problem if this fails, and reports it. */
+    private static boolean runQuery() throws SQLException {
         try (Connection h2 =
                         new JdbcConnection("jdbc:h2:mem:;DB_CLOSE_ON_EXIT=FALSE", new Properties(), "", "", false);
                 Statement statement = h2.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT COUNT(*) FROM INFORMATION_SCHEMA.SCHEMATA")) {
-            rows.next();
-        } catch (SQLException e) {
-            // The real database has the same problem, and reports it.
+            return rows.next();
         }
     }
 }

@@ -6,14 +6,10 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.server.node.http.ConsoleProvider;
 import org.flotilladb.server.node.http.WebRequest;
 import org.flotilladb.server.node.http.WebResponse;
@@ -33,10 +29,10 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
 
     // Separate threads, so that requests without a login cannot delay those with one, and long queries cannot delay
     // their cancellation.
-    private final ExecutorService fileThreads = threads(4);
-    private final ExecutorService loginThreads = threads(2);
-    private final ExecutorService editorThreads = threads(16);
-    private final ExecutorService monitorThreads = threads(16);
+    private final Workers fileThreads = threads(4);
+    private final Workers loginThreads = threads(2);
+    private final Workers editorThreads = threads(16);
+    private final Workers monitorThreads = threads(16);
 
     ConsoleHandler(RequestGuard guard, ConsoleLogins logins, boolean asksDatabase) {
         this.guard = guard;
@@ -44,11 +40,8 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
         this.asksDatabase = asksDatabase;
     }
 
-    private static ExecutorService threads(int count) {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                count, count, 1, TimeUnit.MINUTES, new ArrayBlockingQueue<>(MAX_WAITING), ConsoleLogins::daemon);
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+    private static Workers threads(int count) {
+        return new Workers("flotilla-console", count);
     }
 
     @Override
@@ -131,11 +124,12 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
         return name -> fields.getOrDefault(name, "");
     }
 
-    private static CompletableFuture<WebResponse> run(ExecutorService threads, Callable<WebResponse> work) {
-        try {
-            return CompletableFuture.supplyAsync(() -> outcome(work), threads);
-        } catch (RejectedExecutionException e) {
-            throw new RefusedRequest(503, "The console has too many requests: try again in a moment.");
+    private static CompletableFuture<WebResponse> run(Workers threads, Callable<WebResponse> work) {
+        synchronized (threads) {
+            if (threads.waiting() >= MAX_WAITING) {
+                throw new RefusedRequest(503, "The console has too many requests: try again in a moment.");
+            }
+            return threads.call(() -> outcome(work));
         }
     }
 
@@ -154,7 +148,7 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
     @Override
     public void close() {
         // No interrupt: a thread may be running the loop of an embedded Store.
-        List.of(fileThreads, loginThreads, editorThreads, monitorThreads).forEach(ExecutorService::shutdown);
+        List.of(fileThreads, loginThreads, editorThreads, monitorThreads).forEach(Workers::finish);
         logins.close();
     }
 }

@@ -8,9 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.server.node.http.ConsoleProvider;
 
 /** The logins of a console. It limits their number and closes idle ones. Safe for use by many threads. */
@@ -18,22 +17,18 @@ final class ConsoleLogins implements AutoCloseable {
     static final int MAX_LOGINS = 16;
     static final long IDLE_LOGIN_NS = TimeUnit.MINUTES.toNanos(30);
     private static final int NO_SUCH_DATABASE = 90146;
-    private static final long SWEEP_SECONDS = 30;
+    private static final long SWEEP_NS = 30_000_000_000L;
 
     private final ConsoleProvider.Connector connector;
     private final List<ConsoleLogin> logins = new CopyOnWriteArrayList<>();
-    private final ScheduledExecutorService sweeper = Executors.newSingleThreadScheduledExecutor(ConsoleLogins::daemon);
+    private final Workers sweeper = new Workers("flotilla-console", 1);
 
     ConsoleLogins(ConsoleProvider.Connector connector) {
         this.connector = connector;
-        var unused = sweeper.scheduleWithFixedDelay(
-                () -> closeIdle(System.nanoTime()), SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
-    }
-
-    static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "flotilla-console");
-        thread.setDaemon(true);
-        return thread;
+        sweeper.repeat(SWEEP_NS, () -> {
+            closeIdle(System.nanoTime());
+            return SWEEP_NS;
+        });
     }
 
     /** Pages without user and password share a login. So a new page needs no connection, which a cluster without a majority refuses. */
@@ -46,7 +41,7 @@ final class ConsoleLogins implements AutoCloseable {
         }
         ConsoleLogin login = new ConsoleLogin(database, isShared, name -> () -> connect(name, user, password));
         logins.add(login);
-        if (sweeper.isShutdown()) {
+        if (sweeper.isClosed()) {
             remove(login);
         } else if (logins.size() > MAX_LOGINS) {
             long nowNs = System.nanoTime();
@@ -116,7 +111,7 @@ final class ConsoleLogins implements AutoCloseable {
 
     @Override
     public void close() {
-        sweeper.shutdown();
+        sweeper.finish();
         logins.forEach(this::remove);
     }
 }

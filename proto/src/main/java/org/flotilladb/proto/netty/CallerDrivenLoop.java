@@ -1,9 +1,7 @@
 package org.flotilladb.proto.netty;
 
-import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.proto.Headroom;
 import org.flotilladb.proto.ResponseWait;
@@ -16,7 +14,7 @@ import org.flotilladb.proto.ResponseWait;
  * <p>One thread at a time runs the loop, and Netty treats this thread as the loop's. So TLS, the login and all time
  * limits work in the same way for both. Safe for use by many threads.
  */
-final class CallerDrivenLoop extends SingleThreadIoEventLoop implements ResponseWait.Reader {
+final class CallerDrivenLoop extends LastingLoop implements ResponseWait.Reader {
     /** The loop is lent after so many consecutive requests of one thread. */
     private static final int SOLE_REQUESTS = 16;
     /** The own thread takes the loop back if no caller has run it for this time. */
@@ -34,8 +32,8 @@ final class CallerDrivenLoop extends SingleThreadIoEventLoop implements Response
     private Thread lastCaller;
     private int soleRequests;
 
-    CallerDrivenLoop(ThreadFactory threads) {
-        super(null, threads, NioIoHandler.newFactory());
+    CallerDrivenLoop(String name) {
+        super(null, name, NioIoHandler.newFactory());
     }
 
     /** Runs a task that writes a request. If the loop is lent, the bytes leave within this call. */

@@ -9,11 +9,8 @@ import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.IoRegistration;
-import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandle;
 import java.nio.channels.SelectableChannel;
-import java.util.concurrent.Executor;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.flotilladb.proto.Headroom;
@@ -23,18 +20,18 @@ import org.flotilladb.proto.Headroom;
  * itself, which saves a thread switch and three system calls. A lock admits one of them at a time, and Netty treats its
  * holder as the thread of the loop. So TLS, partial writes and all limits work as usual. Safe for use by many threads.
  */
-final class DirectWriteLoop extends SingleThreadIoEventLoop {
-    private final Lock lock;
+final class DirectWriteLoop extends LastingLoop {
+    private final ReentrantLock lock;
 
     /** The other thread that holds the lock, or null. */
     private volatile Thread writer;
 
-    DirectWriteLoop(IoEventLoopGroup parent, Executor threads, IoHandlerFactory selectors) {
-        this(parent, threads, selectors, new ReentrantLock());
+    DirectWriteLoop(IoEventLoopGroup parent, String name, IoHandlerFactory selectors) {
+        this(parent, name, selectors, new ReentrantLock());
     }
 
-    private DirectWriteLoop(IoEventLoopGroup parent, Executor threads, IoHandlerFactory selectors, Lock lock) {
-        super(parent, threads, loop -> new UnlockedSelector(selectors.newHandler(loop), lock));
+    private DirectWriteLoop(IoEventLoopGroup parent, String name, IoHandlerFactory selectors, ReentrantLock lock) {
+        super(parent, name, loop -> new UnlockedSelector(selectors.newHandler(loop), lock));
         this.lock = lock;
     }
 
@@ -83,10 +80,13 @@ final class DirectWriteLoop extends SingleThreadIoEventLoop {
     }
 
     /** The thread of the loop holds the lock from its start, except in the code of the selector itself. */
-    private record UnlockedSelector(IoHandler selector, Lock lock) implements IoHandler {
+    private record UnlockedSelector(IoHandler selector, ReentrantLock lock) implements IoHandler {
         @Override
         public void initialize() {
-            lock.lock();
+            // The loop begins again after an Error.
+            if (!lock.isHeldByCurrentThread()) {
+                lock.lock();
+            }
             selector.initialize();
         }
 
@@ -126,7 +126,7 @@ final class DirectWriteLoop extends SingleThreadIoEventLoop {
         }
     }
 
-    private record LockedContext(IoHandlerContext loop, Lock lock) implements IoHandlerContext {
+    private record LockedContext(IoHandlerContext loop, ReentrantLock lock) implements IoHandlerContext {
         @Override
         public boolean canBlock() {
             return locked(loop::canBlock);
@@ -152,7 +152,7 @@ final class DirectWriteLoop extends SingleThreadIoEventLoop {
         }
     }
 
-    private record LockedHandle(NioIoHandle channel, Lock lock) implements NioIoHandle {
+    private record LockedHandle(NioIoHandle channel, ReentrantLock lock) implements NioIoHandle {
         @Override
         public SelectableChannel selectableChannel() {
             return channel.selectableChannel();

@@ -2,7 +2,6 @@ package org.flotilladb.proto.netty;
 
 import io.netty.channel.Channel;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageGroup;
@@ -17,10 +16,6 @@ import org.flotilladb.proto.login.LoginCredentials;
 public final class NettyTransport implements MessageTransport {
     /** It may have been sent. */
     private static final Failure NO_MEMORY = new Failure(Failure.Kind.LOST, "the heap of this process was exhausted");
-    /** Calls of a handler that runs out of memory, and the time between them. */
-    private static final int MAX_CALLS = 10;
-
-    private static final long MEMORY_PAUSE_MS = 500;
 
     static final Failure CLOSED = new Failure(Failure.Kind.CLOSED, "the connection to the cluster is closed");
 
@@ -102,24 +97,12 @@ public final class NettyTransport implements MessageTransport {
         }
     }
 
-    /**
-     * Reports a failure. A handler that runs out of memory has not completed its request, and the thread that waits for it would wait
-     * forever. So it is called again later, when there may be memory.
-     */
+    /** A handler that runs out of memory has not completed its request. The other requests still get their failures. */
     void report(ResponseHandler handler, Failure failure) {
-        report(handler, failure, MAX_CALLS);
-    }
-
-    private void report(ResponseHandler handler, Failure failure, int callsLeft) {
         try {
             handler.onFailure(failure);
         } catch (VirtualMachineError e) {
-            if (callsLeft == 0) {
-                throw e;
-            }
-            threads.timer()
-                    .newTimeout(
-                            later -> report(handler, failure, callsLeft - 1), MEMORY_PAUSE_MS, TimeUnit.MILLISECONDS);
+            threads.failed(e);
         }
     }
 
@@ -182,6 +165,7 @@ public final class NettyTransport implements MessageTransport {
         try {
             handler.onResponse(response);
         } catch (VirtualMachineError e) {
+            threads.failed(e);
             report(handler, NO_MEMORY);
         }
     }

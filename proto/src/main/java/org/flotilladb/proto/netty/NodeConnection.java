@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
@@ -64,10 +65,15 @@ final class NodeConnection {
     private final NodeSilence silence;
 
     private volatile Channel open;
+    private volatile long openEpoch;
     /** Whether the open connection needs a new handshake as soon as this side knows its cluster. */
     private volatile boolean provisional;
 
     private boolean connecting;
+
+    /** After a mishap the attempt may never end, so another one may begin. */
+    private long attemptEpoch;
+
     private long pauseNs = FIRST_PAUSE_NS;
     private long nextAttemptNs = System.nanoTime();
     private Failure lastFailure = new Failure(Failure.Kind.NOT_SENT, "");
@@ -84,8 +90,18 @@ final class NodeConnection {
         silence.add(this);
     }
 
-    void send(Envelope message) {
+    /** Null without a connection. An Error may have lost the event that tells of its end. */
+    private Channel openChannel() {
         Channel channel = open;
+        if (channel != null && openEpoch != Mishaps.epoch() && !channel.isActive()) {
+            down(channel, new Failure(Failure.Kind.NOT_SENT, "connection closed"));
+            return null;
+        }
+        return channel;
+    }
+
+    void send(Envelope message) {
+        Channel channel = openChannel();
         if (channel == null) {
             connect();
         } else if (channel.isWritable()) {
@@ -139,7 +155,7 @@ final class NodeConnection {
             fail(one.id, silent);
             return;
         }
-        Channel channel = open;
+        Channel channel = openChannel();
         if (channel == null) {
             Failure refused = null;
             synchronized (this) {
@@ -249,10 +265,14 @@ final class NodeConnection {
 
     private void connect() {
         synchronized (this) {
-            if (connecting || open != null || transport.isClosed() || System.nanoTime() - nextAttemptNs < 0) {
+            if ((connecting && attemptEpoch == Mishaps.epoch())
+                    || open != null
+                    || transport.isClosed()
+                    || System.nanoTime() - nextAttemptNs < 0) {
                 return;
             }
             connecting = true;
+            attemptEpoch = Mishaps.epoch();
         }
         try {
             Future<List<InetSocketAddress>> resolved =
@@ -334,11 +354,12 @@ final class NodeConnection {
         heard();
         List<PendingRequest> ready;
         synchronized (this) {
-            if (transport.isClosed()) {
+            if (transport.isClosed() || (open != null && open.isActive())) {
                 channel.close();
                 return;
             }
             provisional = !isFinal;
+            openEpoch = Mishaps.epoch();
             open = channel;
             connecting = false;
             pauseNs = FIRST_PAUSE_NS;
@@ -384,7 +405,7 @@ final class NodeConnection {
         boolean wasOpen;
         boolean repeated;
         synchronized (this) {
-            if (channel != null && open != null && open != channel) {
+            if (open != null && open != channel) {
                 return;
             }
             wasOpen = open != null;

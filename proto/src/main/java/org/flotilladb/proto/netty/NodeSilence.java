@@ -2,6 +2,7 @@ package org.flotilladb.proto.netty;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.MessageTransport.Failure;
 
 /**
@@ -22,6 +23,8 @@ final class NodeSilence {
     /** Null unless the node is silent. */
     private volatile Failure reason;
 
+    private volatile long noticedEpoch;
+
     void add(NodeConnection connection) {
         connections.add(connection);
     }
@@ -34,6 +37,10 @@ final class NodeSilence {
 
     /** Why a request must not be sent, or null. */
     Failure refusal() {
+        if (reason != null && noticedEpoch != Mishaps.epoch()) {
+            // The attempts that would hear the node again may be lost.
+            forget();
+        }
         Failure known = reason;
         if (known != null) {
             wanted.record();
@@ -54,6 +61,7 @@ final class NodeSilence {
     void noticed(Failure why) {
         if (reason == null && heard.ageMs() > RECENT_MS) {
             wanted.record();
+            noticedEpoch = Mishaps.epoch();
             reason = why;
             connections.forEach(connection -> connection.failAll(why));
         }

@@ -22,8 +22,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.threads.ThreadFaults;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.Envelope;
@@ -263,16 +265,20 @@ class NettyTransportTest {
     }
 
     @Test
-    void handlerWithoutMemoryReceivesFailureLater() throws Exception {
-        try (NettyServer server = serve(0, new Node());
+    void errorOfAHandlerReachesTheOwnerOfTheThreads() throws Exception {
+        try (ThreadFaults unused = new ThreadFaults();
+                NettyServer server = serve(0, new Node());
                 NettyTransport transport =
                         new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {})) {
-            for (int errors = 0; errors < 3; errors++) {
-                WithoutMemory handler = new WithoutMemory(errors);
-                transport.request(address(server), STATUS_REQUEST, LONG_MS, handler);
-                Failure failure = handler.result.get(LONG_MS, TimeUnit.MILLISECONDS);
-                assertEquals(Failure.Kind.LOST, failure.kind());
-            }
+            Semaphore errors = new Semaphore(0);
+            threads.onError(error -> errors.release());
+            WithoutMemory handler = new WithoutMemory(0);
+            transport.request(address(server), STATUS_REQUEST, LONG_MS, handler);
+            assertEquals(
+                    Failure.Kind.LOST,
+                    handler.result.get(LONG_MS, TimeUnit.MILLISECONDS).kind());
+            transport.request(address(server), STATUS_REQUEST, LONG_MS, new WithoutMemory(1));
+            assertTrue(errors.tryAcquire(3, LONG_MS, TimeUnit.MILLISECONDS));
             Outcome next = new Outcome();
             transport.request(address(server), STATUS_REQUEST, LONG_MS, next);
             assertTrue(next.get() instanceof Envelope, "the connection serves others");

@@ -44,6 +44,12 @@ final class LockHeartbeater {
         open.remove(startTs);
     }
 
+    /** A second timer ends at its next round. */
+    void resume() {
+        running.set(false);
+        schedule();
+    }
+
     private void schedule() {
         if ((!open.isEmpty() || roundsLeft > 0) && running.compareAndSet(false, true)) {
             long pauseNs = client.settings().lockTtlMs() * 1_000_000L / HEARTBEATS_PER_TTL;

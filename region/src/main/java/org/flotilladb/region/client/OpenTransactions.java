@@ -3,8 +3,8 @@ package org.flotilladb.region.client;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongUnaryOperator;
 import org.flotilladb.proto.AnnounceRequest;
 import org.flotilladb.proto.PlacementRequest;
@@ -36,8 +36,8 @@ final class OpenTransactions {
     /** The transactions that may have a start timestamp and are not registered yet. */
     private final AtomicInteger requesting = new AtomicInteger();
 
-    /** Whether a report is scheduled or in progress. */
-    private final AtomicBoolean reporting = new AtomicBoolean();
+    /** Identifies the reports that are scheduled or in progress; null without any. */
+    private final AtomicReference<Object> reports = new AtomicReference<>();
 
     /** The oldest start timestamp in the last report. Only one report runs at a time. */
     private volatile long reportedTs;
@@ -122,24 +122,36 @@ final class OpenTransactions {
     }
 
     private void scheduleReport() {
-        if (!reporting.get() && reporting.compareAndSet(false, true)) {
-            environment.scheduler().schedule(REPORT_INTERVAL_NS, this::report);
+        Object series = reports.get() == null ? new Object() : null;
+        if (series != null && reports.compareAndSet(null, series)) {
+            scheduleNext(series);
         }
     }
 
-    private void report() {
+    private void scheduleNext(Object series) {
+        environment.scheduler().schedule(REPORT_INTERVAL_NS, () -> report(series));
+    }
+
+    /** Replaces the series of reports. */
+    void resume() {
+        reports.set(null);
+        scheduleReport();
+    }
+
+    private void report(Object series) {
+        if (reports.get() != series) {
+            return;
+        }
         long oldest = oldest();
         if (oldest == reportedTs && oldest == 0) {
-            reporting.set(false);
+            reports.compareAndSet(series, null);
             if (oldest() != 0) {
                 // A transaction started in the meantime and relied on this report.
                 scheduleReport();
             }
             return;
         }
-        var unused = announce(oldest)
-                .whenComplete(
-                        (response, failure) -> environment.scheduler().schedule(REPORT_INTERVAL_NS, this::report));
+        var unused = announce(oldest).whenComplete((response, failure) -> scheduleNext(series));
     }
 
     /** Reports at once that no transaction is open. Otherwise the last report of a closed client counts until it expires. */

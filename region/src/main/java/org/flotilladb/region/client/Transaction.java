@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.ReadRange;
@@ -59,6 +60,13 @@ public final class Transaction {
     private TransactionGuard guard;
 
     private volatile boolean ended;
+    private volatile boolean isCommitting;
+
+    /** Guarded by the client, like the next field. */
+    boolean isGivenUp;
+
+    Transaction nextGivenUp;
+
     private volatile long commitTs;
 
     /** Null before the commit. Not volatile, like the next field: other threads only show it. */
@@ -611,6 +619,7 @@ public final class Transaction {
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }
+        isCommitting = true;
         buffer.beginCommit();
         CompletableFuture<List<Long>> guards =
                 guard == null ? CompletableFuture.completedFuture(List.of()) : guard.endForCommit(thread);
@@ -688,11 +697,47 @@ public final class Transaction {
 
     /** Ends the transaction without a commit. */
     public void rollback() {
-        newest.end();
-        locks.cancelWait();
-        if (!end()) {
+        try {
+            newest.end();
+            locks.cancelWait();
+            if (end()) {
+                release();
+            }
+        } catch (Error e) {
+            giveUp(e);
+            throw e;
+        }
+    }
+
+    /**
+     * Called if an Error has interrupted the commit or the rollback, or the wait for it. It needs no memory. The locks and the snapshot end
+     * when the client resumes. Otherwise their heartbeats would go on for ever.
+     */
+    public void giveUp(Throwable failure) {
+        client.addGivenUp(this);
+        Mishaps.note(failure);
+    }
+
+    /** A commit may still be running. So it keeps its writes, and only loses what a paused process would lose. */
+    void letGo() {
+        end();
+        if (!isCommitting) {
+            release();
             return;
         }
+        // A Store in memory would remove versions at once that the commit checks.
+        client.open().keepAllVersions();
+        timestamps.unregister();
+        client.keeper().ends(startTs());
+        if (running != null) {
+            running.stopHeartbeats();
+        }
+        if (guard != null) {
+            guard.close(false);
+        }
+    }
+
+    private void release() {
         // A statement on another thread may have started a read since the first call.
         newest.end();
         timestamps.unregister();

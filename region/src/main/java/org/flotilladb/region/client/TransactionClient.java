@@ -18,12 +18,13 @@ import org.flotilladb.region.client.routing.PlacementClient;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.RegionSplitter;
+import org.flotilladb.region.runtime.Scheduler;
 
 /**
  * The client of one cluster, shared by all sessions of a process. It starts transactions, splits Regions and raises
  * schema fences. Thread-safe.
  */
-public final class TransactionClient {
+public final class TransactionClient implements Scheduler.Resumable {
     private final RegionClient regionClient;
     private final LockResolver resolver;
     private final LockHeartbeater keeper;
@@ -33,6 +34,9 @@ public final class TransactionClient {
     private final CommitCounters commits;
     private final VersionHistory history = new VersionHistory(this);
 
+    /** The first of the transactions whose end an Error has interrupted. They are their own list. Guarded by this. */
+    private Transaction givenUp;
+
     public TransactionClient(ClientSettings settings, ClientEnvironment environment) {
         this.commits = new CommitCounters(environment.local());
         regionClient = new RegionClient(settings, environment);
@@ -40,6 +44,41 @@ public final class TransactionClient {
         keeper = new LockHeartbeater(regionClient);
         guards = newGuards();
         open = new OpenTransactions(regionClient.placement(), environment);
+        environment.scheduler().afterMishaps(this);
+    }
+
+    @Override
+    public void resume() {
+        placement().resume();
+        keeper.resume();
+        open.resume();
+        resolver.deferred().resume();
+        for (Transaction each = takeGivenUp(); each != null; each = takeGivenUp()) {
+            try {
+                each.letGo();
+            } catch (Error e) {
+                addGivenUp(each);
+                throw e;
+            }
+        }
+    }
+
+    synchronized void addGivenUp(Transaction transaction) {
+        if (!transaction.isGivenUp) {
+            transaction.isGivenUp = true;
+            transaction.nextGivenUp = givenUp;
+            givenUp = transaction;
+        }
+    }
+
+    private synchronized Transaction takeGivenUp() {
+        Transaction first = givenUp;
+        if (first != null) {
+            first.isGivenUp = false;
+            givenUp = first.nextGivenUp;
+            first.nextGivenUp = null;
+        }
+        return first;
     }
 
     /**

@@ -120,12 +120,13 @@ final class TransactionGuard implements LockGuards.GuardLocks {
 
     /** Called before a rollback that the application has not asked for. The guard then stays open and lost, until the result runs. */
     Runnable endsUnnoticed() {
-        isEndUnnoticed = true;
-        return () -> {
+        Runnable notice = () -> {
             if (own != null) {
                 own.close(false);
             }
         };
+        isEndUnnoticed = true;
+        return notice;
     }
 
     /** Called after the outcome. A commit has named its own guard, so only a rollback must ask whether the locks had lasted. */

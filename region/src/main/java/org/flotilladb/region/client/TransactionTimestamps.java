@@ -82,13 +82,11 @@ final class TransactionTimestamps {
 
     /** Allows the garbage collection of the versions that only this transaction could read. */
     void unregister() {
-        long registeredTs;
         synchronized (transaction) {
-            registeredTs = isRegistered ? startTs : 0;
-            isRegistered = false;
-        }
-        if (registeredTs != 0) {
-            transaction.client().open().ends(registeredTs);
+            if (isRegistered) {
+                transaction.client().open().ends(startTs);
+                isRegistered = false;
+            }
         }
     }
 

@@ -6,14 +6,17 @@ import java.util.List;
 final class StopState {
     private volatile RuntimeException failure;
     private volatile boolean closed;
-    private List<Runnable> failureSteps = List.of();
+    private volatile boolean areStepsDone;
+
+    /** Null for each one that has run. */
+    private Runnable[] failureSteps = {};
 
     /**
      * Sets the steps that follow a failure. They exist in advance, because the Store may then have no memory to create
      * them. The steps that need the most memory come last.
      */
     void onFailure(List<Runnable> steps) {
-        failureSteps = steps;
+        failureSteps = steps.toArray(Runnable[]::new);
     }
 
     boolean isRunning() {
@@ -44,18 +47,39 @@ final class StopState {
 
     /** Stops the Store. Only the first failure has an effect. */
     void fail(RuntimeException cause) {
-        if (failure == null) {
-            failure = cause;
-            failureSteps.forEach(StopState::attempt);
+        if (failSoon(cause)) {
+            runSteps();
         }
     }
 
-    /** Without memory any step may fail. The other steps must run nevertheless, so that their clients get an error. */
-    private static void attempt(Runnable step) {
-        try {
-            step.run();
-        } catch (RuntimeException | Error e) {
-            // The first failure is the one that the Store reports.
+    /** Like {@link #fail} on any thread. The steps run with the next tick. Returns whether this is the first failure. */
+    synchronized boolean failSoon(RuntimeException cause) {
+        boolean isFirst = failure == null;
+        failure = isFirst ? cause : failure;
+        return isFirst;
+    }
+
+    boolean hasStepsLeft() {
+        return failure != null && !closed && !areStepsDone;
+    }
+
+    /** Without memory any step may fail. The others run nevertheless, so that their clients get an error, and it runs again later. */
+    void runSteps() {
+        boolean areAllDone = true;
+        for (int i = 0; i < failureSteps.length; i++) {
+            Runnable step = failureSteps[i];
+            failureSteps[i] = null;
+            try {
+                if (step != null) {
+                    step.run();
+                }
+            } catch (VirtualMachineError e) {
+                failureSteps[i] = step;
+                areAllDone = false;
+            } catch (RuntimeException | Error e) {
+                // The first failure is the one that the Store reports.
+            }
         }
+        areStepsDone = areAllDone;
     }
 }

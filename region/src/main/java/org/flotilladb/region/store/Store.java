@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Parts;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.HandOverState;
@@ -127,7 +129,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final StopState stop = new StopState();
 
     private final ReadSample readSample = new ReadSample();
-    private long ticks;
+    private volatile long ticks;
+    private volatile boolean isEnded;
     /**
      * Reads the two databases. The loop starts with {@link #start}.
      *
@@ -242,7 +245,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 stop.fail(e);
             }
         });
-        scheduleTick();
+        scheduler.repeat(settings.groups().tickNs(), this::submitTick);
     }
 
     /** Starts the first election of each group without its timeout. For one Store of a new cluster in one process. */
@@ -256,16 +259,18 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 }));
     }
 
-    private void scheduleTick() {
-        scheduler.schedule(settings.groups().tickNs(), () -> {
-            if (stop.isRunning()) {
-                try {
-                    loop.submit(this::tick);
-                } finally {
-                    scheduleTick();
-                }
-            }
-        });
+    private boolean submitTick() {
+        if (stop.isRunning()) {
+            loop.submit(this::tick);
+        } else if (stop.hasStepsLeft()) {
+            loop.submit(stop::runSteps);
+        }
+        return stop.isRunning() || stop.hasStepsLeft();
+    }
+
+    /** Rises while the loop runs. */
+    public long ticks() {
+        return ticks;
     }
 
     // ---- the loop --------------------------------------------------------------------------------------------------
@@ -297,7 +302,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     private void tick() {
-        ticks++;
+        long count = ticks + 1;
+        ticks = count;
         syncer.tick();
         long now = rounds.now();
         groups.tick(now);
@@ -307,22 +313,22 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         if (settings.role() == StoreRole.APPLICATION) {
             readSample.tick();
         }
-        if (ticks % REGISTER_EVERY_TICKS == 0) {
+        if (count % REGISTER_EVERY_TICKS == 0) {
             cluster.requestPlace(placement::clusterStartedWithout);
             cluster.register();
         }
-        if (ticks % BEAT_EVERY_TICKS == 0) {
+        if (count % BEAT_EVERY_TICKS == 0) {
             cluster.measureLoad(counters);
             cluster.sendHeartbeat(activity(), readSample.take());
-        } else if (ticks % ANNOUNCE_END_EVERY_TICKS == 0) {
+        } else if (count % ANNOUNCE_END_EVERY_TICKS == 0) {
             cluster.announceEnd(activity());
         }
-        if (ticks % COMPACT_EVERY_TICKS == 0) {
+        if (count % COMPACT_EVERY_TICKS == 0) {
             groups.truncateLogs();
         }
         space.tick();
         setBacks.tick();
-        if (ticks % DISK_EVERY_TICKS == 0) {
+        if (count % DISK_EVERY_TICKS == 0) {
             regions.disk().check();
         }
     }
@@ -669,11 +675,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         return cluster.handOverState();
     }
 
-    /** Stops the Store after an Error in one of its background tasks, unless the task has only lacked memory. */
+    /** Stops the Store after an Error in one of its tasks, which may have left any of its work half done. */
     public void taskFailed(Error error) {
-        if (!(error instanceof OutOfMemoryError)) {
-            loop.submit(() -> stop.fail(new IllegalStateException("the Store cannot continue after " + error, error)));
-        }
+        stop.failSoon(new IllegalStateException("the Store cannot continue after " + error, error));
     }
 
     /** Stops the Store. Pending commands get the error "unknown outcome". The caller closes the two databases. */
@@ -700,8 +704,16 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
      * databases.
      */
     public void closeAndWait() {
+        if (isEnded) {
+            return;
+        }
         close();
-        loop.awaitIdle();
+        if (!loop.awaitIdle() && Mishaps.errorOf(stop.failure()) != null) {
+            // Nobody has asked for this stop, so it must not risk the process by closing files that a stalled call
+            // still uses.
+            throw new Parts.StillBusyException("The loop of the Store still waits, probably for its disk.");
+        }
         loop.close();
+        isEnded = true;
     }
 }

@@ -316,9 +316,9 @@ class EmbeddedStoreTest {
     }
 
     @Test
-    void errorOfBackgroundTaskStopsStoreUnlessItOnlyLackedMemory() {
+    void errorOfBackgroundTaskStopsStore() {
         try (EmbeddedStore db = EmbeddedStore.open("memory", directory)) {
-            db.store.taskFailed(new OutOfMemoryError("in a test"));
+
             put(db, "a", 10);
             db.store.taskFailed(new NoSuchMethodError("in a test"));
             while (db.store.failure() == null) {

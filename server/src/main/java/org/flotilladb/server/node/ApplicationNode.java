@@ -9,7 +9,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
-import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Repair;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.driver.EmbeddedNode;
 import org.flotilladb.driver.NodeConfig;
 import org.flotilladb.driver.UrlSetting;
@@ -19,7 +20,6 @@ import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.region.client.TransactionClient;
-import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreRole;
@@ -43,10 +43,19 @@ final class ApplicationNode implements EmbeddedNode {
     /** Longer than a statement repeats its requests. */
     private static final long LAST_ATTEMPTS_NS = 60_000_000_000L;
 
+    /** Longer than the questions to the other nodes may take. */
+    private static final long MISSING_NODES_MS = 10_000;
+
     private final NodeConfig config;
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
+    /** A failed node must not vote. It stops on another thread, because it waits for the thread that reports the failure. */
+    private final Repair stopAfterFailure = new Repair("stop a failed node", this::stop);
+
     private final ServerNode node;
     private final InProcessClients clients;
+
+    /** After an Error, {@link #close} is called again. */
+    private volatile boolean hasLeft;
 
     private ApplicationNode(NodeConfig config) throws SQLException {
         this.config = config;
@@ -81,21 +90,21 @@ final class ApplicationNode implements EmbeddedNode {
                 config.number(UrlSetting.MAX_DISK_BYTES),
                 config.number(UrlSetting.NETWORK_THREADS));
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));
-        clients = new InProcessClients(node, node.requests());
-        failure.whenComplete((never, cause) -> stopFailed());
+        try {
+            clients = new InProcessClients(node, node.requests());
+            LOG.info("{} listens on {}; data in {}", node.name(), node.options().listen(), config.directory());
+            stopAfterFailure.when(this::hasFailed);
+        } catch (Error e) {
+            node.close();
+            throw e;
+        }
     }
 
     /** @throws SQLException with a message for the user */
     static ApplicationNode start(NodeConfig config) throws SQLException {
         try {
             StoppedDirectories.check(config.directory());
-            ApplicationNode started = new ApplicationNode(config);
-            LOG.info(
-                    "{} listens on {}; data in {}",
-                    started.node.name(),
-                    started.node.options().listen(),
-                    config.directory());
-            return started;
+            return new ApplicationNode(config);
         } catch (NodeStartException | StorageException e) {
             throw new SQLException(inSettings(e.getMessage()), "08001", 90020, e);
         }
@@ -113,6 +122,9 @@ final class ApplicationNode implements EmbeddedNode {
     private void fail(String message) {
         String inSettings = inSettings(message);
         if (failure.completeExceptionally(new StorageException(StorageException.Kind.IO, inSettings))) {
+            if (clients != null) {
+                stopAfterFailure.request();
+            }
             LOG.error("The node in {} has stopped: {}", config.directory(), inSettings);
         }
     }
@@ -189,7 +201,7 @@ final class ApplicationNode implements EmbeddedNode {
     }
 
     private String whyNoCluster(Throwable cause, long startTimeoutMs) {
-        List<String> missing = node.missing().join();
+        List<String> missing = Waits.resultOr(node.missing(), MISSING_NODES_MS, List.of());
         String what = "The cluster did not answer within " + startTimeoutMs + " ms (START_TIMEOUT_MS): ";
         if (missing.isEmpty()) {
             return what + cause.getMessage();
@@ -205,8 +217,8 @@ final class ApplicationNode implements EmbeddedNode {
         String cause = failure();
         return cause == null
                 ? null
-                : new ClientException(
-                        FailureKind.CLOSED, cause + " This connection is closed; a new one starts the node again.");
+                : new IllegalStateException(
+                        cause + " This connection is closed; a new one starts the node again.", node.error());
     }
 
     @Override
@@ -220,14 +232,9 @@ final class ApplicationNode implements EmbeddedNode {
         return failure.isCompletedExceptionally();
     }
 
-    /**
-     * Stops a failed node, which must not vote. Uses another thread: the node waits for the thread that reports the
-     * failure.
-     */
-    private void stopFailed() {
-        Thread thread = new Thread(this::stop, "flotilla-node-stop");
-        thread.setDaemon(true);
-        thread.start();
+    @Override
+    public boolean hasStoppedByError() {
+        return hasFailed() && node.error() != null;
     }
 
     @Override
@@ -244,10 +251,14 @@ final class ApplicationNode implements EmbeddedNode {
 
     @Override
     public void close() {
-        if (!hasFailed()) {
-            node.leave();
+        try {
+            if (!hasFailed() && !hasLeft) {
+                hasLeft = true;
+                node.leave();
+            }
+        } finally {
+            stop();
         }
-        stop();
     }
 
     private synchronized void stop() {
@@ -268,5 +279,6 @@ final class ApplicationNode implements EmbeddedNode {
                 clients.close();
             }
         }
+        stopAfterFailure.close();
     }
 }

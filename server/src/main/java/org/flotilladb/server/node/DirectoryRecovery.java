@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.base.threads.Parts;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.StorageException;
@@ -21,7 +22,7 @@ import org.flotilladb.region.store.recovery.SurvivingStore;
  * locked until {@link #close}. Not thread-safe.
  */
 public final class DirectoryRecovery implements AutoCloseable {
-    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final Parts opened = new Parts();
     private final List<DataDirectory> directories = new ArrayList<>();
     private final List<SurvivingStore> stores = new ArrayList<>();
 
@@ -45,9 +46,9 @@ public final class DirectoryRecovery implements AutoCloseable {
                     "The directory " + path + " does not belong to a node: name the --data directories of the surviving"
                             + " nodes.");
         }
-        DataDirectory directory = keep(DataDirectory.open(path));
-        LogStore logs = keep(new RocksLogStore(directory.logPath()));
-        KvStore data = keep(DatabaseRepair.open(
+        DataDirectory directory = opened.keep(DataDirectory.open(path));
+        LogStore logs = opened.keep(new RocksLogStore(directory.logPath()));
+        KvStore data = opened.keep(DatabaseRepair.open(
                 directory.dataPath(), MemoryBudget.serverData(), directory::usableBytes, RegionCopy::copy));
         directories.add(directory);
         stores.add(new SurvivingStore(
@@ -56,11 +57,6 @@ public final class DirectoryRecovery implements AutoCloseable {
                 data,
                 new SurvivingStore.Environment(
                         new SystemClock(), SeededRandom.fromSystem(), new LocalTransport(null))));
-    }
-
-    private <T extends AutoCloseable> T keep(T part) {
-        opened.add(part);
-        return part;
     }
 
     /** Returns the addresses of the other nodes, which would be lost. Changes nothing. */
@@ -78,6 +74,6 @@ public final class DirectoryRecovery implements AutoCloseable {
 
     @Override
     public void close() {
-        NodeParts.closeAll(opened);
+        opened.close();
     }
 }

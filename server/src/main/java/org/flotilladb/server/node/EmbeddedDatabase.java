@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.driver.DirectoryGuests;
 import org.flotilladb.driver.cluster.NodeStatusRows;
 import org.flotilladb.driver.keyspace.ClusterInstances;
@@ -68,7 +69,7 @@ final class EmbeddedDatabase {
     /** Whether the database was created, so that its directory must contain it at the next start. */
     private volatile boolean holdsData;
 
-    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final NodeParts parts = new NodeParts();
     /** The directories that belong to a Store. */
     private final List<DataDirectory> directories = new ArrayList<>();
     /** The Stores with an empty directory, by their address. */
@@ -76,6 +77,11 @@ final class EmbeddedDatabase {
 
     /** Null before {@link #start}. */
     private volatile TransactionClient client;
+
+    /** It exists in advance, because a full heap may be the reason for the stop. */
+    private final AutoCloseable stopStores = this::stopStores;
+
+    private boolean isClosing;
 
     /** Null without AUTO_SERVER. */
     private GuestPorts ports;
@@ -97,13 +103,12 @@ final class EmbeddedDatabase {
 
     /** Registers a part that closes with the database. Parts close in the reverse order. */
     <T extends AutoCloseable> T keep(T part) {
-        opened.add(part);
-        return part;
+        return parts.keep(part);
     }
 
     /** Lets other processes use the Stores that are added from now on. The caller has locked the directory. */
     void serve(DirectoryGuests guests) {
-        ports = keep(new GuestPorts(path, guests));
+        ports = keep(new GuestPorts(path, guests, parts));
         ports.open(addresses);
     }
 
@@ -159,8 +164,8 @@ final class EmbeddedDatabase {
                     }
                 },
                 cause -> lose(address, stopped(), cause));
-        transport.register(address, ports == null ? store : ports.serve(address, store));
         stores.put(address, store);
+        transport.register(address, ports == null ? store : ports.serve(address, store));
     }
 
     private String stopped() {
@@ -196,7 +201,14 @@ final class EmbeddedDatabase {
 
     private void lose(String address, String what, RuntimeException cause) {
         lost.putIfAbsent(address, new Lost(what, cause));
-        if (failure() == null) {
+        Error error = Mishaps.errorOf(cause);
+        if (path != null && error != null) {
+            // All Stores open again.
+            parts.fail(error);
+        }
+        if (error != null && failure() != null) {
+            transport.end();
+        } else if (failure() == null && parts.error() == null) {
             LOG.warn("{}", warning());
         }
     }
@@ -204,8 +216,8 @@ final class EmbeddedDatabase {
     /** @throws StorageException if a Store belongs to another database, or if the Stores are no majority */
     KeySpace start() {
         checkNotEmptied();
-        for (ThreadScheduler each : List.of(background, syncs)) {
-            each.onError(error -> stores.values().forEach(store -> store.taskFailed(error)));
+        for (ThreadScheduler each : List.of(scheduler, background, syncs)) {
+            each.onError(this::taskFailed);
         }
         stores.values().forEach(Store::start);
         for (Store store : stores.values()) {
@@ -244,7 +256,23 @@ final class EmbeddedDatabase {
                 path == null ? name + "/" + address : address,
                 () -> ProcessStatus.of(store),
                 values -> MetricSource.surveyCluster(keySpace, values)))::run));
+        if (path != null) {
+            stores.values()
+                    .forEach(store -> parts.expectProgress(
+                            "The loop of a Store", () -> store.failure() == null ? store.ticks() : System.nanoTime()));
+        }
+        parts.started(error -> stores.forEach((address, store) -> {
+            store.taskFailed(error);
+            lose(address, stopped(), store.failure());
+        }));
         return keySpace;
+    }
+
+    /** A stop would end a database in memory. So it only does without the task that has lacked memory. */
+    private void taskFailed(Error error) {
+        if (path != null || !(error instanceof OutOfMemoryError)) {
+            parts.fail(error);
+        }
     }
 
     /** The first Region exists only after the election of the Placement Driver, and the cluster version after that. */
@@ -341,8 +369,9 @@ final class EmbeddedDatabase {
 
     /** Closes all parts. The data of each Store close before its log, and the directory is unlocked last. */
     void close() {
-        closeStores();
-        scheduler.close();
+        try (scheduler) {
+            closeStores();
+        }
     }
 
     /**
@@ -362,10 +391,17 @@ final class EmbeddedDatabase {
         }
     }
 
-    private void closeStores() {
+    private void stopStores() {
         stores.values().forEach(Store::closeAndWait);
         background.close();
         syncs.close();
-        NodeParts.closeAll(opened);
+    }
+
+    private void closeStores() {
+        if (!isClosing) {
+            parts.keep(stopStores);
+            isClosing = true;
+        }
+        parts.close();
     }
 }

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.threads.Parts;
 import org.flotilladb.driver.DirectoryGuests;
 import org.flotilladb.driver.keyspace.DirectoryHost;
 import org.flotilladb.proto.AccessRights;
@@ -46,16 +47,20 @@ final class GuestPorts implements ConnectionAuthenticator, AutoCloseable {
     private final Path path;
     private final DirectoryGuests guests;
     private final String secret = randomText();
-    private final NodeParts parts = new NodeParts();
-    private final NettyThreads threads = parts.keep(new NettyThreads("flotilla-guests", 1));
-    private final ThreadScheduler scans = parts.keep(new ThreadScheduler("flotilla-scans", 2));
-    private final InquiryRelay inquiries = new InquiryRelay(parts.keep(new ThreadScheduler("flotilla-inquiries", 1)));
+    private final Parts parts = new Parts();
+    private final NettyThreads threads;
+    private final ThreadScheduler scans;
+    private final InquiryRelay inquiries;
     private final Map<String, Store> stores = new ConcurrentHashMap<>();
 
     /** Null before the first guest, because it takes long to compute. Used by the one network thread. */
     private ScramVerifier verifier;
 
-    GuestPorts(Path path, DirectoryGuests guests) {
+    /** @param owner closes the threads after these ports */
+    GuestPorts(Path path, DirectoryGuests guests, NodeParts owner) {
+        threads = owner.network("flotilla-guests", 1);
+        scans = owner.scheduler("flotilla-scans", 2);
+        inquiries = new InquiryRelay(owner.scheduler("flotilla-inquiries", 1));
         this.path = path;
         this.guests = guests;
     }

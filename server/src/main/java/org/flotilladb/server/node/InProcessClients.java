@@ -2,7 +2,6 @@ package org.flotilladb.server.node;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
@@ -33,8 +32,8 @@ final class InProcessClients implements AutoCloseable {
         this.address = node.options().advertise();
         transport = new LocalTransport(new RelayingTransport(node.clientTransport(), new SystemClock()));
         transport.register(address, requests);
-        environment = new ClientEnvironment(
-                new SystemClock(), new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, node.local());
+        environment =
+                new ClientEnvironment(new SystemClock(), scheduler, SeededRandom.fromSystem(), transport, node.local());
     }
 
     /**

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.flotilladb.base.threads.Workers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,9 +35,7 @@ final class InliningLimit {
         String isUseful = String.valueOf(Runtime.getRuntime().availableProcessors() <= MAX_PROCESSORS);
         if (Boolean.parseBoolean(System.getProperty("flotilla.limitInlining", isUseful))
                 && !REQUESTED.getAndSet(true)) {
-            Thread thread = new Thread(InliningLimit::add, "flotilla-inlining");
-            thread.setDaemon(true);
-            thread.start();
+            Workers.loop("flotilla-inlining", InliningLimit::add);
         }
     }
 

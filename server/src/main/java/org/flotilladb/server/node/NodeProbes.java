@@ -7,6 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.metrics.MetricSource;
 import org.flotilladb.driver.metrics.PrometheusText;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -16,11 +19,10 @@ import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.server.node.http.WebResponse;
-import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 
 /** Answers whether a node lives, serves and is ready, and shows its metrics, from the first moment of its start. Safe for use by many threads. */
-final class NodeProbes implements AutoCloseable {
+final class NodeProbes {
     private static final long MAX_SILENT_MS = 3000;
 
     /** Probes have time limits of their own, and a late answer is of no use. */
@@ -28,12 +30,13 @@ final class NodeProbes implements AutoCloseable {
 
     private static final Optional<String> NO_ANSWER = Optional.of("the cluster does not answer");
 
-    private final ThreadScheduler timer = new ThreadScheduler("flotilla-probe-timer", 1);
-    private final ClusterCheck readiness = new ClusterCheck(NodeProbes::whatIsMissing);
-    private final ClusterCheck majority = new ClusterCheck(NodeProbes::requestTimestamp);
+    private final NodeParts parts;
+    private final ThreadScheduler timer;
+    private final ClusterCheck readiness;
+    private final ClusterCheck majority;
     private volatile Supplier<String> waitsFor = () -> "the start of its Store";
     private volatile Running running;
-    private final ThreadScheduler metricsThread = new ThreadScheduler("flotilla-metrics-page", 1);
+    private final Workers metricsThread;
 
     /** Guarded by this. */
     private CompletableFuture<WebResponse> metrics = CompletableFuture.completedFuture(null);
@@ -42,6 +45,14 @@ final class NodeProbes implements AutoCloseable {
     private volatile boolean isJoining;
 
     private record Running(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {}
+
+    NodeProbes(NodeParts parts) {
+        this.parts = parts;
+        timer = parts.scheduler("flotilla-probe-timer", 1);
+        readiness = new ClusterCheck(NodeProbes::whatIsMissing);
+        majority = new ClusterCheck(NodeProbes::requestTimestamp);
+        metricsThread = parts.keep(new Workers("flotilla-metrics-page", 1));
+    }
 
     /** Sets the reason why the node has not started yet. */
     void startWaitsFor(Supplier<String> reason) {
@@ -72,7 +83,7 @@ final class NodeProbes implements AutoCloseable {
     }
 
     boolean isReady() {
-        return BoundedWait.of(whyNotReady(), TIMEOUT_MS, NO_ANSWER).isEmpty();
+        return Waits.resultOr(whyNotReady(), TIMEOUT_MS, NO_ANSWER).isEmpty();
     }
 
     Map<String, Supplier<CompletableFuture<WebResponse>>> pages() {
@@ -91,8 +102,7 @@ final class NodeProbes implements AutoCloseable {
                     WebResponse.text(503, "no metrics yet: this node waits for " + waitsFor.get()));
         }
         if (metrics.isDone()) {
-            metrics = CompletableFuture.supplyAsync(
-                    () -> WebResponse.text(200, PrometheusText.of(node.metrics)), metricsThread::execute);
+            metrics = metricsThread.call(() -> WebResponse.text(200, PrometheusText.of(node.metrics)));
         }
         return metrics;
     }
@@ -104,9 +114,11 @@ final class NodeProbes implements AutoCloseable {
 
     /** Depends on no other node: a restart does not bring back a majority, and loses the data of an ephemeral node. */
     private Optional<String> whyNotLive() {
-        return Optional.ofNullable(running)
-                .map(node -> node.store.failure())
-                .map(cause -> "the Store has stopped: " + cause.getMessage());
+        return Optional.ofNullable(Mishaps.needOfNewJvm())
+                .or(() -> Optional.ofNullable(running)
+                        .map(node -> node.store.failure())
+                        .map(cause -> "the Store has stopped: " + cause.getMessage()))
+                .or(() -> Optional.ofNullable(parts.error()).map(error -> "the node stops after " + error));
     }
 
     /** Completes within a few seconds with the reason why no other node may end now; empty if one may. */
@@ -151,7 +163,7 @@ final class NodeProbes implements AutoCloseable {
 
     /** Asks the cluster on a thread of its own, unless this node knows an obstacle. Probes share a check, so they cannot pile up. */
     private final class ClusterCheck {
-        private final ThreadScheduler thread = new ThreadScheduler("flotilla-probes", 1);
+        private final ThreadScheduler thread = parts.scheduler("flotilla-probes", 1);
         private final Function<Running, Optional<String>> findObstacle;
 
         /** The check that has not begun yet, or null. It ends after the timeout also if the one before it hangs. Guarded by this. */
@@ -175,8 +187,8 @@ final class NodeProbes implements AutoCloseable {
                 next = answer;
             }
             if (!isQueued) {
-                isQueued = true;
                 thread.execute(() -> check(node));
+                isQueued = true;
             }
             return next;
         }
@@ -194,13 +206,5 @@ final class NodeProbes implements AutoCloseable {
                 result.complete(Optional.of(e.getMessage()));
             }
         }
-    }
-
-    @Override
-    public void close() {
-        readiness.thread.close();
-        majority.thread.close();
-        metricsThread.close();
-        timer.close();
     }
 }

@@ -89,7 +89,7 @@ final class NodeServices {
         parts = node.parts;
         NodeOptions options = node.options();
         ThreadScheduler scheduler = storage.scheduler;
-        inquiries = new InquiryRelay(parts.keep(new ThreadScheduler("flotilla-inquiries", 1)));
+        inquiries = new InquiryRelay(parts.scheduler("flotilla-inquiries", 1));
         forwarder = new RequestForwarder(store, node.transport);
         missing = new MissingNodes(node.transport, () -> others(options.advertise(), storage.data));
         founding = parts.keep(
@@ -113,6 +113,7 @@ final class NodeServices {
                 keySpace(timeoutMs),
                 options.advertise(),
                 node::nodes));
+        sessions.onError(parts::fail);
         NodeKeySpace forBackups = keySpace(timeoutMs);
         forChecks = keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS);
         backups = parts.keep(new NodeBackups(
@@ -169,7 +170,7 @@ final class NodeServices {
                 store::catalogEpoch,
                 security.initialPassword(),
                 new SystemClock(),
-                parts.keep(new ThreadScheduler("flotilla-login", 1)));
+                parts.scheduler("flotilla-login", 1));
     }
 
     /** The addresses of the discovery at which this node knows no Store. */

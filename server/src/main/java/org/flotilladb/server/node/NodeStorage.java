@@ -51,10 +51,10 @@ final class NodeStorage {
             LogLossRecovery.accept(logs, data);
         }
         disk = new DiskQuota(directory, limits.diskBytes());
-        scheduler = parts.keep(new ThreadScheduler("flotilla-store", 1));
-        background = parts.keep(new ThreadScheduler("flotilla-background", 1));
-        syncs = parts.keep(new ThreadScheduler("flotilla-sync", CommitSettings.SYNC_THREADS));
-        scans = parts.keep(new ThreadScheduler("flotilla-scan", limits.networkThreads()));
+        scheduler = parts.scheduler("flotilla-store", 1);
+        background = parts.scheduler("flotilla-background", 1);
+        syncs = parts.scheduler("flotilla-sync", CommitSettings.SYNC_THREADS);
+        scans = parts.scheduler("flotilla-scan", limits.networkThreads());
     }
 
     /** Creates the Store, which does not run yet. */
@@ -85,8 +85,7 @@ final class NodeStorage {
                 identity,
                 cause -> fatal.accept("The node stops: " + cause.getMessage()));
         parts.keep(store::closeAndWait);
-        background.onError(store::taskFailed);
-        syncs.onError(store::taskFailed);
+        parts.expectProgress("The loop of the Store", store::ticks);
         return store;
     }
 }

@@ -3,15 +3,19 @@ package org.flotilladb.server.node;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.server.node.join.NodeStartException;
 
 /**
- * Runs a node as a process until SIGTERM. If a restart can repair damaged data, it restarts the node automatically.
+ * Runs a node as a process until SIGTERM. If a restart can repair damaged data or the effects of a full heap, it restarts the node automatically.
  */
 public final class ServerMain {
-    /** The number of automatic restarts because of damaged data. After these the administrator must check the disk. */
+    /** The number of automatic restarts because of damaged data or Errors. After these the administrator must look for the cause. */
     private static final int MAX_RESTARTS = 3;
+
+    /** Errors that are further apart count as separate mishaps, and not as a fault that returns. */
+    private static final long HEALTHY_NS = 60_000_000_000L;
 
     private ServerMain() {}
 
@@ -34,15 +38,25 @@ public final class ServerMain {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> awaitStop(stopSignal, stopped, code), "flotilla-stop"));
         try {
             printAddress(node);
+            long startedNs = System.nanoTime();
             stopSignal.await();
-            for (int i = 0; i < MAX_RESTARTS && !stopSignal.isRequested() && node.needsRestart(); i++) {
+            for (int restarts = 0; !stopSignal.isRequested(); restarts++) {
+                boolean hasError = node.error() != null && Mishaps.needOfNewJvm() == null;
+                restarts = hasError && System.nanoTime() - startedNs > HEALTHY_NS ? 0 : restarts;
+                if (restarts >= MAX_RESTARTS || !(hasError || node.needsRestart())) {
+                    break;
+                }
                 close(node, stopSignal.takeFatal() + " The node restarts.", new AtomicInteger(), new CountDownLatch(1));
                 node = start(options.withLostLogAccepted(false), limits, stopSignal);
                 if (node == null) {
                     code.set(1);
                     return 1;
                 }
+                if (hasError) {
+                    Mishaps.restarted(node.name());
+                }
                 printAddress(node);
+                startedNs = System.nanoTime();
                 stopSignal.await();
             }
             if (stopSignal.isRequested()) {

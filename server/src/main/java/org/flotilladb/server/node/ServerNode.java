@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.engine.factory.TestedH2;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
@@ -29,7 +31,6 @@ import org.flotilladb.server.node.join.NodeHandshake;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.server.node.join.PeersList;
 import org.flotilladb.server.node.join.StoreIdentity;
-import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.MissingNodes;
 
 /**
@@ -97,12 +98,12 @@ public final class ServerNode implements AutoCloseable {
         }
         boolean started = false;
         try {
-            probes = parts.keep(new NodeProbes());
+            probes = new NodeProbes(parts);
             NodeConsole console = wanted.console() ? parts.keep(new NodeConsole(wanted, security)) : null;
             serveHttp(wanted.http(), console, notice);
             directory = parts.keep(DataDirectory.open(path));
             parts.keep(this::clearIfLeft);
-            NettyThreads threads = parts.keep(new NettyThreads("flotilla-net", limits.networkThreads()));
+            NettyThreads threads = parts.network("flotilla-net", limits.networkThreads());
             NodeLobby lobby = wanted.discovery().isOn()
                     ? parts.keep(new NodeLobby(wanted.discovery(), threads, security, notice))
                     : null;
@@ -138,6 +139,10 @@ public final class ServerNode implements AutoCloseable {
                 // Kept again, so that its connections close while the node still serves them.
                 parts.keep(console).nodeStarted(options.advertise(), services.sessions.serves());
             }
+            parts.started(error -> {
+                store.taskFailed(error);
+                fatal.accept("The node stops: " + store.failure().getMessage());
+            });
             started = true;
         } catch (BindException e) {
             throw cannotListen(wanted.listen(), e);
@@ -215,7 +220,7 @@ public final class ServerNode implements AutoCloseable {
 
     /** Returns the addresses of this node and of the other members of its cluster. */
     List<String> nodes() {
-        return NodeMembership.seeds(options.advertise(), BoundedWait.of(otherNodes(), 1000, List.of()));
+        return NodeMembership.seeds(options.advertise(), Waits.resultOr(otherNodes(), 1000, List.of()));
     }
 
     /** The options, with the addresses that discovery has found. */
@@ -297,6 +302,11 @@ public final class ServerNode implements AutoCloseable {
         boolean emptied = membership.replacesLost() && !hasCluster() && policy.isRejected();
         boolean replaced = membership.startsOver() && (store.hasLeft() || policy.isRejected());
         return stopped || emptied || replaced || services.healing.isRestartWanted();
+    }
+
+    /** The Error or stall that has stopped the node, or null. A restart repairs that. */
+    Error error() {
+        return Mishaps.errorOf(store.failure());
     }
 
     /** Whether the Store has stopped because of a failure and its directory contains data. */

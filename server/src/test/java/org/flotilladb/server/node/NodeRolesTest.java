@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.base.threads.Parts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +39,9 @@ class NodeRolesTest {
 
     @AfterEach
     void close() {
-        NodeParts.closeAll(opened);
+        Parts parts = new Parts();
+        opened.forEach(parts::keep);
+        parts.close();
     }
 
     @Test

@@ -2,10 +2,7 @@ package org.flotilladb.server.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -40,24 +37,5 @@ class ServerMainTest {
                         new AtomicInteger(),
                         stopped));
         assertEquals(0, stopped.getCount());
-    }
-
-    @Test
-    void exceptionOnCloseDoesNotKeepOtherPartsOpen() {
-        List<String> closed = new ArrayList<>();
-        List<AutoCloseable> parts = new ArrayList<>();
-        parts.add(() -> closed.add("first"));
-        parts.add(() -> {
-            throw new IllegalStateException("stuck");
-        });
-        parts.add(() -> {
-            throw new IllegalStateException("stuck as well");
-        });
-        parts.add(() -> closed.add("last"));
-        IllegalStateException failure = assertThrows(IllegalStateException.class, () -> NodeParts.closeAll(parts));
-        assertEquals(List.of("last", "first"), closed);
-        assertTrue(failure.getMessage().contains("stuck as well"), failure.getMessage());
-        assertEquals(1, failure.getSuppressed().length);
-        assertTrue(parts.isEmpty());
     }
 }

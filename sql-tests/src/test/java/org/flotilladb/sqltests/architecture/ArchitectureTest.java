@@ -131,6 +131,15 @@ class ArchitectureTest {
     @Nested
     @Tag("heavy")
     class CompiledClasses {
+        private static final Pattern OTHER_THREADS = Pattern.compile(String.join(
+                "|",
+                "java.(lang.Thread|util.Timer).<init>.*",
+                "java.util.concurrent.(Executors.new|(Scheduled)?ThreadPoolExecutor.<init>|ForkJoinPool).*",
+                "java.util.concurrent.CompletableFuture.(supplyAsync|runAsync|orTimeout|completeOnTimeout|delayedExecutor).*",
+                "java.util.concurrent.CompletableFuture.\\w+Async(?!.*Executor).*",
+                "java.(net.http.HttpClient.new|lang.ref.Cleaner.create).*",
+                "io.netty.*(EventLoop|EventLoopGroup|Timer|ThreadFactory).<init>.*"));
+
         private static final JavaClasses ALL = new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                 .withImportOption(location -> !location.contains("-tests.jar"))
@@ -151,6 +160,32 @@ class ArchitectureTest {
                                 .ifPresent(why -> violations.add(user.getSimpleName() + ": " + why)));
             }
             assertEquals("", String.join("\n", violations));
+        }
+
+        /** A thread of another kind could end with an Error, and nobody would notice: see docs/internals/threads.md. */
+        @Test
+        void allThreadsAndTimersAreWorkers() {
+            Set<String> found = new TreeSet<>();
+            for (JavaClass user : ALL) {
+                if (!user.getPackageName().matches("org.flotilladb.(base.threads|server.cli|tools).*")) {
+                    user.getCodeUnitAccessesFromSelf().stream()
+                            .filter(access -> OTHER_THREADS
+                                    .matcher(access.getTarget().getFullName())
+                                    .matches())
+                            .forEach(access -> found.add(user.getName().replaceAll(".*[.]|[$].*", "")));
+                }
+            }
+            // The shutdown hooks, which the JVM starts; Netty's loops and timer, which outlast Errors; and a client
+            // that is replaced after one.
+            assertEquals(
+                    Set.of(
+                            "ProcessEnd",
+                            "ServerMain",
+                            "LastingLoop",
+                            "NettyThreads",
+                            "SharedHttpClient",
+                            "Unreachable"),
+                    found);
         }
 
         @Test

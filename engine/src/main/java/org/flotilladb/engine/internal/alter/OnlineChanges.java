@@ -9,8 +9,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -230,15 +231,11 @@ public final class OnlineChanges {
 
     /** The job has its own thread, because the requests of a cancelled statement's thread fail. */
     private static CompletableFuture<SQLException> runInBackground(FlotillaDatabase database, LeasedJob job) {
-        return onThread("flotilla-job-" + job.id(), () -> new SchemaJob(database, job).run());
-    }
-
-    private static <T> CompletableFuture<T> onThread(String name, Supplier<T> task) {
-        return CompletableFuture.supplyAsync(task, work -> {
-            Thread thread = new Thread(null, work, name, 0, false);
-            thread.setDaemon(true);
-            thread.start();
-        });
+        return job.runOnOwnThread("flotilla-job-", () -> new SchemaJob(database, job).run())
+                .exceptionally(e -> {
+                    database.jobs().watchSchemaChanges();
+                    return DbException.convert(e).getSQLException();
+                });
     }
 
     /** Reports the progress of the statement's job, and returns or throws at its end. */
@@ -264,7 +261,7 @@ public final class OnlineChanges {
     /** Keeps other processes from completing a job that this one has not undone. Returns false if the job has succeeded. */
     private boolean recordCancellation(long id) {
         try {
-            return onThread("flotilla-cancel-job-" + id, () -> {
+            return Workers.onOwnThread("flotilla-cancel-job-" + id, () -> {
                         JobRecord before = jobs.cancelUnlessEnded(id);
                         boolean isDone = before != null && before.state() == JobRecord.State.DONE;
                         if (isDone) {
@@ -287,10 +284,7 @@ public final class OnlineChanges {
     }
 
     private static boolean hasEnded(CompletableFuture<SQLException> end, long timeoutNs) {
-        // Unlike get, join ignores an interrupt, and keeps it for the caller.
-        return end.handle((outcome, failure) -> true)
-                .completeOnTimeout(false, timeoutNs, TimeUnit.NANOSECONDS)
-                .join();
+        return Waits.hasEnded(end, TimeUnit.NANOSECONDS.toMillis(timeoutNs));
     }
 
     private static void checkCanceled(SessionLocal session) {

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.job;
 
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -9,10 +11,17 @@ import org.h2.engine.SessionLocal;
  * Runs the statement of a user as a job. Any process may continue such a job, also one with more rights in the cluster than that user
  * has. So the statement, its views and its triggers cannot use Flotilla's functions and tables for administrators.
  */
-public final class BatchThread extends Thread {
-    public BatchThread(long job, Runnable work) {
-        super(null, work, "flotilla-batches-" + job, 0, false);
-        setDaemon(true);
+public final class BatchThread {
+    private static final ThreadLocal<Boolean> IS_ONE = ThreadLocal.withInitial(() -> false);
+
+    private BatchThread() {}
+
+    /** Runs the work on a thread of its own, which has these limits until it ends. */
+    public static <T> CompletableFuture<T> start(LeasedJob job, Callable<T> work) {
+        return job.runOnOwnThread("flotilla-batches-", () -> {
+            IS_ONE.set(true);
+            return work.call();
+        });
     }
 
     /** Throws unless the user is an administrator, and has sent the statement itself. */
@@ -22,7 +31,7 @@ public final class BatchThread extends Thread {
     }
 
     public static void checkIsOther() {
-        if (Thread.currentThread() instanceof BatchThread) {
+        if (IS_ONE.get()) {
             throw SqlErrorConverter.convert(
                     new KeySpaceException(
                             FailureKind.REFUSED,

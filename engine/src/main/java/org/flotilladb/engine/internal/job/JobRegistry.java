@@ -8,10 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Delayed;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
@@ -64,20 +61,12 @@ public final class JobRegistry {
     private volatile Runnable lookForBatches = () -> {};
 
     /** Its thread exists only while this process owns or watches jobs. */
-    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
-        Thread thread = new Thread(null, work, "flotilla-job-leases", 0, false);
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final Workers timer = new Workers("flotilla-job-leases", 1).endingAfter(POLL_NS);
 
     /** @param nanoTime measures how long the leases of other processes have not changed */
     public JobRegistry(AutonomousTransactions transactions, long databaseId, LongSupplier nanoTime) {
         this.store = new JobStore(transactions, databaseId);
         this.nanoTime = nanoTime;
-        timer.setKeepAliveTime(POLL_NS, TimeUnit.NANOSECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /**
@@ -182,11 +171,13 @@ public final class JobRegistry {
 
     /** Starts to renew the lease of a job. */
     public LeasedJob own(LeasedJob job) {
-        try {
-            job.setRenewals(timer.scheduleWithFixedDelay(job::renew, RENEW_NS, RENEW_NS, TimeUnit.NANOSECONDS));
-        } catch (RejectedExecutionException e) {
-            throw new KeySpaceException(FailureKind.CLOSED, "The database is closed.", e);
+        if (timer.isClosed()) {
+            throw new KeySpaceException(FailureKind.CLOSED, "The database is closed.");
         }
+        job.setRenewals(timer.repeat(RENEW_NS, () -> {
+            job.renew();
+            return RENEW_NS;
+        }));
         owned.put(job.id(), job);
         return job;
     }
@@ -211,20 +202,18 @@ public final class JobRegistry {
      * Runs a task on the timer of the leases, unless a planned one comes sooner.
      *
      * @param planned a result of this method, or null
-     * @return the task that will run; null if the database is closed
+     * @return the task that will run, and again after a failure, unless the database is closed
      */
-    public Future<?> runEarlier(Future<?> planned, long delayMs, Runnable task) {
-        if (planned instanceof Delayed known && known.getDelay(TimeUnit.MILLISECONDS) <= delayMs) {
+    public Workers.Task runEarlier(Workers.Task planned, long delayMs, Runnable task) {
+        long delayNs = TimeUnit.MILLISECONDS.toNanos(delayMs);
+        if (planned != null && planned.delayNs() <= delayNs) {
             return planned;
         }
+        Workers.Task next = timer.persist(delayNs, task);
         if (planned != null) {
-            planned.cancel(false);
+            planned.cancel();
         }
-        try {
-            return timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            return null;
-        }
+        return next;
     }
 
     /**
@@ -248,11 +237,10 @@ public final class JobRegistry {
 
     /** Takes over the schema changes that lose their owner. */
     public void watchSchemaChanges() {
-        if (isWatching.compareAndSet(false, true)) {
-            try {
-                Future<?> unused = timer.schedule(this::watch, RENEW_NS, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                // The database is closed.
+        synchronized (isWatching) {
+            if (!isWatching.get()) {
+                timer.persist(RENEW_NS, this::watch);
+                isWatching.set(true);
             }
         }
     }
@@ -272,7 +260,9 @@ public final class JobRegistry {
     }
 
     private void watch() {
-        isWatching.set(false);
+        synchronized (isWatching) {
+            isWatching.set(false);
+        }
         boolean continues;
         try {
             continues = continueAbandoned();
@@ -409,7 +399,7 @@ public final class JobRegistry {
 
     /** Stops the jobs of this process, and waits a few seconds for their threads to release them. */
     public void close() {
-        timer.shutdown();
+        timer.finish();
         owned.values().forEach(LeasedJob::databaseCloses);
         long endNs = System.nanoTime() + MAX_CLOSE_NS;
         while (!owned.isEmpty() && System.nanoTime() - endNs < 0) {

@@ -1,10 +1,12 @@
 package org.flotilladb.engine.internal.job;
 
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.job.JobRecord.State;
@@ -31,12 +33,15 @@ public final class LeasedJob implements OwnedJob {
     /** Each transaction of the job that writes also saves a checkpoint, or confirms its owner. */
     private final AtomicLong commits = new AtomicLong();
 
-    private volatile Future<?> renewals;
+    private volatile Workers.Task renewals;
 
     /** Why the job must not continue, or null. */
     private volatile KeySpaceException stop;
 
     private volatile Runnable interruption = () -> {};
+
+    /** Null unless the job has a thread of its own. */
+    private volatile CompletableFuture<?> worker;
 
     LeasedJob(JobRegistry registry, JobStore store, long id, Lease lease) {
         this.registry = registry;
@@ -46,8 +51,20 @@ public final class LeasedJob implements OwnedJob {
         this.throttle = new JobThrottle(System::nanoTime, this::sleep, store::activity);
     }
 
-    void setRenewals(Future<?> timer) {
+    void setRenewals(Workers.Task timer) {
         renewals = timer;
+    }
+
+    /** Runs the work that closes this job. If its thread cannot begin, or ends without that, the lease is not renewed. */
+    public <T> CompletableFuture<T> runOnOwnThread(String prefix, Callable<T> work) {
+        try {
+            CompletableFuture<T> end = Workers.onOwnThread(prefix + id, work);
+            worker = end;
+            return end;
+        } catch (Error e) {
+            close();
+            throw e;
+        }
     }
 
     /** Cancels the job in this process, without a request. */
@@ -182,6 +199,10 @@ public final class LeasedJob implements OwnedJob {
 
     /** Called by the timer. */
     void renew() {
+        if (worker != null && worker.isDone()) {
+            close();
+            return;
+        }
         try {
             store.write(transaction -> {
                 if (owned(transaction).state() == State.CANCELLING) {
@@ -252,10 +273,13 @@ public final class LeasedJob implements OwnedJob {
 
     @Override
     public void close() {
+        // First, because it needs no memory.
+        if (renewals != null) {
+            renewals.cancel();
+        }
         if (!registry.closed(this)) {
             return;
         }
-        renewals.cancel(false);
         try {
             store.write(lease::release);
         } catch (KeySpaceException e) {

@@ -5,11 +5,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -25,10 +23,11 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * passes. Thread-safe.
  */
 public final class LobCleaner {
-    private static final long DELAY_MS = 60_000;
+    private static final long DELAY_NS = 60_000_000_000L;
     private static final int MAX_IN_A_PASS = 100;
     private static final int MAX_REMEMBERED = 10_000;
-    private static final ScheduledThreadPoolExecutor THREAD = thread();
+    private static final Workers THREAD =
+            new Workers("flotilla-lobs", 1).shared().endingAfter(0);
 
     private final long database;
     private final LobStorage.Autonomous autonomous;
@@ -36,7 +35,7 @@ public final class LobCleaner {
     private final Supplier<KeyTransaction> locker;
     private final Object passes = new Object();
     /** The scheduled pass, or null. */
-    private Future<?> planned;
+    private Workers.Task planned;
 
     private boolean closed;
     /** Where the next pass starts, so that many running transactions do not hide the LOBs after them. */
@@ -56,34 +55,18 @@ public final class LobCleaner {
         this.locker = locker;
     }
 
-    private static ScheduledThreadPoolExecutor thread() {
-        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "flotilla-lobs");
-            thread.setDaemon(true);
-            thread.setContextClassLoader(null);
-            return thread;
-        });
-        executor.setKeepAliveTime(1, TimeUnit.SECONDS);
-        executor.allowCoreThreadTimeOut(true);
-        executor.setRemoveOnCancelPolicy(true);
-        return executor;
-    }
-
     /** Schedules a pass, unless one is scheduled. */
     public synchronized void later() {
         if (planned != null || closed) {
             return;
         }
         WeakReference<LobCleaner> cleaner = new WeakReference<>(this);
-        planned = THREAD.schedule(
-                () -> {
-                    LobCleaner known = cleaner.get();
-                    if (known != null) {
-                        known.runPlanned();
-                    }
-                },
-                DELAY_MS,
-                TimeUnit.MILLISECONDS);
+        planned = THREAD.persist(DELAY_NS, () -> {
+            LobCleaner known = cleaner.get();
+            if (known != null) {
+                known.runPlanned();
+            }
+        });
     }
 
     private void runPlanned() {
@@ -110,7 +93,7 @@ public final class LobCleaner {
     public synchronized void close() {
         closed = true;
         if (planned != null) {
-            planned.cancel(false);
+            planned.cancel();
         }
     }
 

@@ -561,9 +561,6 @@ public final class FlotillaDatabase implements SqlDatabase {
     public void close() {
         CatalogMirror last;
         synchronized (this) {
-            if (closed) {
-                return;
-            }
             closed = true;
             last = mirror;
             mirror = null;

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.keyspace.KeyHistory;
@@ -32,7 +32,7 @@ public final class PastDatabases {
     private final KnownCatalog knownCatalog = new KnownCatalog();
 
     /** Null unless a state has no visitors. */
-    private Future<?> cleanup;
+    private Workers.Task cleanup;
 
     PastDatabases(FlotillaDatabase present) {
         this.present = present;

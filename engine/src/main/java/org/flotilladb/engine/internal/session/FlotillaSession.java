@@ -77,6 +77,9 @@ public final class FlotillaSession implements MovableSession {
 
     private volatile boolean closed;
 
+    /** After an Error, {@link #close} is called again. */
+    private boolean isReleased;
+
     public FlotillaSession(
             FlotillaDatabase database,
             SessionUser user,
@@ -526,13 +529,14 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        closed = true;
+        if (!isReleased) {
             try (past) {
                 connection.close();
             } finally {
                 activity.close();
             }
+            isReleased = true;
         }
     }
 }

@@ -51,6 +51,9 @@ final class MirrorConnection {
     /** Whether the current transaction has used a global temporary table. */
     private boolean usesTemporaries;
 
+    /** After an Error, {@link #close} is called again. */
+    private boolean hasLeft;
+
     private final EarlierConnections earlier = new EarlierConnections();
 
     /** Connects to the shared mirror. */
@@ -444,9 +447,16 @@ final class MirrorConnection {
     }
 
     void close() {
-        leave(mirror, h2, session);
-        // A closed mirror has forgotten the session.
-        state.abandon();
+        try {
+            if (!hasLeft) {
+                CatalogMirror.closeConnection(h2);
+                hasLeft = true;
+                mirror.left(session);
+            }
+        } finally {
+            // A closed mirror has forgotten the session.
+            state.abandon();
+        }
         earlier.close();
     }
 }

@@ -568,6 +568,10 @@ final class StatementLoop<T> {
         try {
             connection.rollback();
         } catch (SQLException | DbException | KeySpaceException failure) {
+            if (SqlErrorConverter.isOutOfMemory(failure)) {
+                // The transaction may still have half of the statement, so the driver must close the connection.
+                throw new OutOfMemoryError("The Java heap was full during a rollback");
+            }
             surfaced.addSuppressed(failure);
         }
         return surfaced;

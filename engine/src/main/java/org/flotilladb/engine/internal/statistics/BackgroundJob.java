@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.statistics;
 
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Workers;
 
 /**
  * Runs a job on its own thread, which exists only while a run is due. The pause after each run is many times as long as
@@ -21,7 +22,7 @@ public final class BackgroundJob implements AutoCloseable {
 
     private final String name;
     private final Work work;
-    private Thread thread;
+    private Workers thread;
     /** The number of completed runs. */
     private long runs;
 
@@ -53,11 +54,8 @@ public final class BackgroundJob implements AutoCloseable {
             notifyAll();
             return;
         }
-        Thread next = new Thread(null, this::run, name, 0, false);
-        next.setDaemon(true);
         try {
-            next.start();
-            thread = next;
+            thread = Workers.loop(name, this::run);
         } catch (OutOfMemoryError e) {
             // The process cannot create more threads now. The caller is a user's statement, which must not fail because
             // of this.
@@ -65,26 +63,19 @@ public final class BackgroundJob implements AutoCloseable {
         }
     }
 
+    /** After a failure the next request starts the work again. */
     private void run() {
-        boolean ended = false;
-        try {
-            while (awaitDue()) {
-                long beganNs = System.nanoTime();
-                long again = work.run();
-                long tookNs = System.nanoTime() - beganNs;
-                synchronized (this) {
-                    earliestNs = System.nanoTime() + Math.max(MIN_PAUSE_NS, PAUSE_FACTOR * tookNs);
-                    runs++;
-                    notifyAll();
-                }
-                if (again != NEVER) {
-                    request(again);
-                }
+        while (awaitDue()) {
+            long beganNs = System.nanoTime();
+            long again = work.run();
+            long tookNs = System.nanoTime() - beganNs;
+            synchronized (this) {
+                earliestNs = System.nanoTime() + Math.max(MIN_PAUSE_NS, PAUSE_FACTOR * tookNs);
+                runs++;
+                notifyAll();
             }
-            ended = true;
-        } finally {
-            if (!ended) {
-                endThread();
+            if (again != NEVER) {
+                request(again);
             }
         }
     }

@@ -14,10 +14,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Workers;
 
 /**
  * Looks up host names on threads of its own. The JDK blocks the calling thread for as long as a name server is silent, which may be many
@@ -31,25 +29,17 @@ public final class BackgroundNameResolver extends AddressResolverGroup<InetSocke
     }
 
     private static final int MAX_THREADS = 4;
-    private static final long IDLE_SECONDS = 10;
+
     /** Shorter than the time for a whole attempt to connect. */
     private static final long TIMEOUT_MS = 2000;
 
     private final Lookup lookup;
-    private final Executor threads;
+    private final Workers threads = new Workers("flotilla-names", MAX_THREADS).shared();
     /** The attempts that wait for the address of a host. Guarded by this. */
     private final Map<String, List<Promise<List<InetAddress>>>> waiting = new HashMap<>();
 
     public BackgroundNameResolver(Lookup lookup) {
         this.lookup = lookup;
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                MAX_THREADS, MAX_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread thread = new Thread(task, "flotilla-names");
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        pool.allowCoreThreadTimeOut(true);
-        this.threads = pool;
     }
 
     @Override
@@ -94,25 +84,29 @@ public final class BackgroundNameResolver extends AddressResolverGroup<InetSocke
                 others.add(promise);
                 return;
             }
-            waiting.put(host, new ArrayList<>(List.of(promise)));
+            List<Promise<List<InetAddress>>> first = new ArrayList<>(List.of(promise));
+            // In this order, a host is never listed without a look-up.
+            threads.persist(0, () -> lookUp(host));
+            waiting.put(host, first);
         }
-        threads.execute(() -> {
-            List<InetAddress> found = null;
-            UnknownHostException failure = null;
-            try {
-                found = Arrays.asList(lookup.find(host));
-            } catch (UnknownHostException e) {
-                failure = e;
-            } finally {
-                complete(host, found, failure == null ? new UnknownHostException(host) : failure);
-            }
-        });
+    }
+
+    private void lookUp(String host) {
+        List<InetAddress> found = null;
+        UnknownHostException failure = null;
+        try {
+            found = Arrays.asList(lookup.find(host));
+        } catch (UnknownHostException e) {
+            failure = e;
+        } finally {
+            complete(host, found, failure == null ? new UnknownHostException(host) : failure);
+        }
     }
 
     private void complete(String host, List<InetAddress> found, UnknownHostException failure) {
         List<Promise<List<InetAddress>>> all;
         synchronized (this) {
-            all = waiting.remove(host);
+            all = waiting.containsKey(host) ? waiting.remove(host) : List.of();
         }
         for (Promise<List<InetAddress>> promise : all) {
             if (found != null) {

@@ -112,6 +112,11 @@ public final class TransactionCommitter {
         counters.countAsync();
     }
 
+    /** Lets the locks of this commit expire, because it may never go on. Any thread. */
+    public void stopHeartbeats() {
+        heartbeats.stop();
+    }
+
     public CompletableFuture<Void> run() {
         DeferredCommit deferred = resolver.deferred();
         if (whole == null) {

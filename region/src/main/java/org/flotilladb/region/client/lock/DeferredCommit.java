@@ -69,6 +69,11 @@ public final class DeferredCommit {
         }
     }
 
+    public void resume() {
+        hasTimer.set(false);
+        startTimer();
+    }
+
     private boolean isEmpty() {
         return deferred.get() == null;
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * connections, so their commits must fail once it is lost. This class tells each commit which guards it relies on, and has their
  * locks copied to the log before. Thread-safe. It calls no {@link GuardLocks} under its monitor.
  */
-public final class LockGuards {
+public final class LockGuards implements Scheduler.Resumable {
     /** Younger locks protect only the commits of the thread that took them, so that short transactions need no copies. */
     private static final long OLD_NS = 100_000_000L;
 
@@ -193,16 +193,27 @@ public final class LockGuards {
     public synchronized Guard add(long startTs, long begunAt, GuardLocks locks) {
         Guard guard = new Guard(startTs, locks);
         guard.isLost = begunAt < voidUntil;
+        // First, because a guard that its transaction has not received would never close.
+        startTimer();
         open.put(startTs, guard);
         isIdle = false;
-        startTimer();
         return guard;
     }
 
     private void startTimer() {
-        if (!hasTimer && !open.isEmpty()) {
-            hasTimer = true;
+        if (!hasTimer) {
+            scheduler.afterMishaps(this);
             scheduler.schedule(OLD_NS / 2, this::copyOldLocks);
+            hasTimer = true;
+        }
+    }
+
+    /** A second timer ends at its next round. */
+    @Override
+    public synchronized void resume() {
+        hasTimer = false;
+        if (!open.isEmpty()) {
+            startTimer();
         }
     }
 
@@ -211,7 +222,9 @@ public final class LockGuards {
         List<Guard> due;
         synchronized (this) {
             hasTimer = false;
-            startTimer();
+            if (!open.isEmpty()) {
+                startTimer();
+            }
             due = open.values().stream()
                     .filter(guard -> guard.copying.isDone() && isOld(guard))
                     .toList();

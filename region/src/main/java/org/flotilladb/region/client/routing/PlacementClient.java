@@ -164,6 +164,15 @@ public final class PlacementClient {
         return mine;
     }
 
+    /** A second request in flight does no harm: each one serves only the callers that have come before it. */
+    public void resume() {
+        synchronized (this) {
+            updatingNodes = false;
+            inFlight = true;
+        }
+        requestTimestamps();
+    }
+
     private void requestTimestamps() {
         List<CompletableFuture<Long>> callers;
         synchronized (this) {

@@ -19,6 +19,7 @@ public final class LocalTransport implements MessageTransport {
 
     private final ConcurrentHashMap<String, MessageHandler> nodes = new ConcurrentHashMap<>();
     private final MessageTransport remote;
+    private volatile boolean isEnded;
 
     /** @param remote the transport for other addresses, or null */
     public LocalTransport(MessageTransport remote) {
@@ -31,6 +32,11 @@ public final class LocalTransport implements MessageTransport {
 
     public void unregister(String address) {
         nodes.remove(address);
+    }
+
+    /** Fails all further requests at once. Their senders would otherwise repeat them until their timeouts. */
+    public void end() {
+        isEnded = true;
     }
 
     @Override
@@ -50,7 +56,9 @@ public final class LocalTransport implements MessageTransport {
     @Override
     public void request(String address, Envelope request, long timeoutMs, ResponseHandler handler) {
         MessageHandler node = nodes.get(address);
-        if (node != null) {
+        if (isEnded) {
+            handler.onFailure(new Failure(Failure.Kind.CLOSED, "the database has stopped after an Error"));
+        } else if (node != null) {
             LocalCall.<Envelope>run(
                     address,
                     answer -> node.onRequest(request, () -> true, answer::accept),

@@ -1,80 +1,74 @@
 package org.flotilladb.region.runtime.system;
 
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.base.threads.Repair;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.region.runtime.Scheduler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Runs tasks on a pool of daemon threads. An exception of a task is logged and does not end its thread. Thread-safe.
- */
+/** Runs tasks on {@link Workers}. Thread-safe. */
 public final class ThreadScheduler implements Scheduler, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ThreadScheduler.class);
+    private final Workers workers;
 
-    /** The last lack of memory or stack in a task of this process. It is noted without an allocation, which might fail too. */
-    private static volatile VirtualMachineError lastError;
+    /** Guarded by itself. */
+    private final Set<Resumable> parts = Collections.newSetFromMap(new WeakHashMap<>());
 
-    private static volatile long lastErrorNs;
-
-    private final ScheduledThreadPoolExecutor pool;
-
-    private volatile Consumer<Error> onError = error -> {};
+    private final Repair resumption = new Repair("resume the timers of a client", this::resumeAll);
+    private volatile long resumedEpoch = Mishaps.epoch();
 
     public ThreadScheduler(String name, int threads) {
-        pool = new ScheduledThreadPoolExecutor(threads, task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
-        pool.setRemoveOnCancelPolicy(true);
-        pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        pool.setRejectedExecutionHandler((task, executor) -> LOG.debug("Dropping a task: {} is closed", name));
+        workers = new Workers(name, threads);
     }
 
-    /** Sets the listener that ends the calls that wait for a task after an Error. */
+    /** Sets who learns that an Error has ended a task. */
     public void onError(Consumer<Error> listener) {
-        onError = listener;
-    }
-
-    /** Returns the last lack of memory or stack in a task of any scheduler since a time, or null. It may have lost a response. */
-    public static VirtualMachineError errorSince(long sinceNs) {
-        VirtualMachineError error = lastError;
-        return error != null && lastErrorNs - sinceNs >= 0 ? error : null;
+        workers.onError(listener);
     }
 
     @Override
     public void execute(Runnable task) {
-        pool.execute(guarded(task));
+        workers.execute(task);
     }
 
     @Override
     public Cancellable schedule(long delayNs, Runnable task) {
-        ScheduledFuture<?> future = pool.schedule(guarded(task), delayNs, TimeUnit.NANOSECONDS);
-        return () -> future.cancel(false);
+        return workers.schedule(delayNs, task)::cancel;
     }
 
-    private Runnable guarded(Runnable task) {
-        return () -> {
-            try {
-                task.run();
-            } catch (RuntimeException | Error e) {
-                if (e instanceof VirtualMachineError lack) {
-                    lastErrorNs = System.nanoTime();
-                    lastError = lack;
-                }
-                LOG.error("Scheduled task failed", e);
-                if (e instanceof Error error) {
-                    onError.accept(error);
-                }
+    @Override
+    public void repeat(long periodNs, BooleanSupplier task) {
+        workers.repeat(periodNs, () -> task.getAsBoolean() ? periodNs : Workers.STOP);
+    }
+
+    @Override
+    public void afterMishaps(Resumable part) {
+        synchronized (parts) {
+            if (!workers.isClosed() && parts.add(part)) {
+                resumption.when(() -> resumedEpoch != Mishaps.epoch());
             }
-        };
+        }
+    }
+
+    private void resumeAll() {
+        long epoch = Mishaps.epoch();
+        List<Resumable> all;
+        synchronized (parts) {
+            all = List.copyOf(parts);
+        }
+        all.forEach(Resumable::resume);
+        resumedEpoch = epoch;
     }
 
     @Override
     public void close() {
-        pool.shutdownNow();
+        synchronized (parts) {
+            workers.close();
+            resumption.close();
+        }
     }
 }

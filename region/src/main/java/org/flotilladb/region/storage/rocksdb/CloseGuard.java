@@ -3,6 +3,7 @@ package org.flotilladb.region.storage.rocksdb;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.region.runtime.StorageException;
 
 /**
@@ -18,6 +19,10 @@ final class CloseGuard {
     /** About ten seconds. A native call that takes longer has leaked its resource. */
     private static final int MAX_PAUSES = 200_000;
 
+    /** After an Error, a cursor that is still open has probably lost its owner, and the node should restart soon. */
+    private static final int PAUSES_AFTER_MISHAP = MAX_PAUSES / 5;
+
+    private final long openedEpoch = Mishaps.epoch();
     private final String what;
     private final String where;
     private final Runnable pause;
@@ -38,7 +43,16 @@ final class CloseGuard {
 
     /** Enters a native call. The result must be passed to {@link #exit}. */
     int enter() {
-        int slot = (int) (Thread.currentThread().getId() % SLOTS) * STRIDE;
+        return enter(0);
+    }
+
+    /** Like {@link #enter} for a cursor or snapshot, which lasts from one call to the next. */
+    int hold() {
+        return enter(1);
+    }
+
+    private int enter(int kind) {
+        int slot = (int) (Thread.currentThread().getId() % SLOTS) * STRIDE + kind;
         counts.incrementAndGet(slot);
         if (closed) {
             counts.decrementAndGet(slot);
@@ -61,7 +75,8 @@ final class CloseGuard {
             closed = true;
         }
         boolean interrupted = false;
-        for (int i = 0; i < MAX_PAUSES && isUsed(); i++) {
+        int maxPausesForHolds = Mishaps.epoch() == openedEpoch ? MAX_PAUSES : PAUSES_AFTER_MISHAP;
+        for (int i = 0; i < MAX_PAUSES && (isUsed(0) || (i < maxPausesForHolds && isUsed(1))); i++) {
             // With the interrupt flag set, the pauses would return immediately, and memory in use would be freed.
             interrupted |= Thread.interrupted();
             pause.run();
@@ -72,9 +87,9 @@ final class CloseGuard {
         return true;
     }
 
-    private boolean isUsed() {
+    private boolean isUsed(int kind) {
         for (int i = 0; i < SLOTS; i++) {
-            if (counts.get(i * STRIDE) != 0) {
+            if (counts.get(i * STRIDE + kind) != 0) {
                 return true;
             }
         }

@@ -70,10 +70,11 @@ public final class DataDirectory implements AutoCloseable {
 
     private volatile long storeId;
 
-    private DataDirectory(Path path, Path nativePath, DirectoryLock lock) {
+    private DataDirectory(Path path, Path nativePath) {
         this.path = path;
         this.nativePath = nativePath;
-        this.lock = lock;
+        // Last, because nothing would release it after an Error.
+        this.lock = DirectoryLock.take(path);
     }
 
     /** The error if a directory cannot be created, with the reason if the operating system provides one. */
@@ -109,22 +110,22 @@ public final class DataDirectory implements AutoCloseable {
         }
         checkNoOtherFiles(absolute);
         keepToOwner(absolute);
-        DataDirectory directory = new DataDirectory(absolute, NativePaths.of(absolute), DirectoryLock.take(absolute));
+        DataDirectory directory = new DataDirectory(absolute, NativePaths.of(absolute));
         try {
             directory.readIdentity();
             directory.scheduleUpkeep();
             return directory;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             directory.close();
             throw e;
         }
     }
 
     private void scheduleUpkeep() {
-        upkeep.schedule(UPKEEP_INTERVAL_NS, () -> {
-            scheduleUpkeep();
+        upkeep.repeat(UPKEEP_INTERVAL_NS, () -> {
             lock.renew();
             MallocArenas.trimIfGrown();
+            return true;
         });
     }
 

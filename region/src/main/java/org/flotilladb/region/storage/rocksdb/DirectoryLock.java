@@ -48,14 +48,16 @@ final class DirectoryLock implements AutoCloseable {
                     FileChannel.open(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE));
             boolean taken = false;
             try {
-                taken = lock.lockBytes() && !lock.hasOtherHolder();
+                if (lock.lockBytes() && !lock.hasOtherHolder()) {
+                    lock.writeHolder();
+                    taken = true;
+                }
             } finally {
                 if (!taken) {
                     lock.channel.close();
                 }
             }
             if (taken) {
-                lock.writeHolder();
                 return lock;
             }
         } catch (OverlappingFileLockException e) {

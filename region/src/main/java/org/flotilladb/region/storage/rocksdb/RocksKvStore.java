@@ -173,21 +173,32 @@ public final class RocksKvStore implements KvStore {
             closeOptions();
             throw RocksErrors.of("open", where, e);
         }
-        opened.get(0).close();
-        opening = new Opening(previous, manifestName());
-        snapshots = new SharedSnapshots(db, RocksKvStore::verifying);
-        for (int i = 0; i < FAMILIES.length; i++) {
-            handles[i] = opened.get(i + 1);
+        try {
+            opened.get(0).close();
+            opening = new Opening(previous, manifestName());
+            snapshots = new SharedSnapshots(db, RocksKvStore::verifying);
+            for (int i = 0; i < FAMILIES.length; i++) {
+                handles[i] = opened.get(i + 1);
+            }
+            compactor = new RocksCompactor(
+                    db,
+                    List.of(handles),
+                    new RocksCompactor.Host(
+                            users,
+                            this::approximateSizeBytes,
+                            () -> files == null
+                                    ? Long.MAX_VALUE
+                                    : files.toFile().getUsableSpace(),
+                            () -> !compacts || damaged.get(),
+                            e -> refused("compact", e)));
+        } catch (Error e) {
+            // Nothing could open the directory again.
+            for (int i = 0; i < opened.size(); i++) {
+                opened.get(i).close();
+            }
+            db.close();
+            throw e;
         }
-        compactor = new RocksCompactor(
-                db,
-                List.of(handles),
-                new RocksCompactor.Host(
-                        users,
-                        this::approximateSizeBytes,
-                        () -> files == null ? Long.MAX_VALUE : files.toFile().getUsableSpace(),
-                        () -> !compacts || damaged.get(),
-                        e -> refused("compact", e)));
     }
 
     /** RocksDB begins a new manifest when it opens a database. Returns null if there is none. */
@@ -488,7 +499,8 @@ public final class RocksKvStore implements KvStore {
     @Override
     public synchronized void close() {
         compactor.cancel();
-        if (!users.close()) {
+        // After an Error, the next call continues.
+        if (!users.close() && !db.isOwningHandle()) {
             return;
         }
         compactor.close();
@@ -510,7 +522,7 @@ public final class RocksKvStore implements KvStore {
 
     /** Counts as a native call until it is closed. */
     private final class RocksSnapshot implements KvSnapshot {
-        private final int slot = users.enter();
+        private final int slot = users.hold();
         private final SharedSnapshots.Shared shared = snapshots.acquire();
 
         /** A second release would free the snapshot of other readers. */
@@ -558,7 +570,7 @@ public final class RocksKvStore implements KvStore {
         /** To fill an array and copy it is faster than to allocate one in native code. */
         private final byte[] buffer = new byte[BUFFER_BYTES];
 
-        private final int slot = users.enter();
+        private final int slot = users.hold();
         private final ReadOptions options = verifying();
         private final Slice lowerSlice;
         private final Slice upperSlice;

@@ -139,10 +139,10 @@ public final class RocksLogStore implements LogStore {
             closeOptions();
             throw RocksErrors.of("open", where, e);
         }
-        durableSequence.set(db.getLatestSequenceNumber());
         try {
+            durableSequence.set(db.getLatestSequenceNumber());
             mark = env == null ? SyncedLogPosition.open(directory, db.getLatestSequenceNumber(), acceptsLoss) : null;
-        } catch (StorageException e) {
+        } catch (RuntimeException | Error e) {
             db.close();
             closeOptions();
             throw e;
@@ -389,7 +389,8 @@ public final class RocksLogStore implements LogStore {
             // Otherwise closing the database would wait for the compaction.
             beside.setCanceled(true);
         }
-        if (!users.close()) {
+        // After an Error, the next call continues.
+        if (!users.close() && !db.isOwningHandle()) {
             return;
         }
         if (mark != null) {

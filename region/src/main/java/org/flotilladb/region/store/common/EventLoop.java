@@ -8,6 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Headroom;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.raft.RaftInvariantException;
@@ -28,7 +30,8 @@ public final class EventLoop {
     /** Whether a thread is sending responses. It then runs no loop, which would delay the others and deepen its stack. */
     private static final ThreadLocal<boolean[]> DELIVERS = ThreadLocal.withInitial(() -> new boolean[1]);
 
-    private static final RuntimeException NO_MEMORY = new IllegalStateException("out of memory");
+    private static final RuntimeException NO_MEMORY =
+            new IllegalStateException("out of memory", new OutOfMemoryError());
 
     private final Scheduler scheduler;
     private final boolean callerRuns;
@@ -180,6 +183,7 @@ public final class EventLoop {
             }
             // The lost response may be that of the caller, which would otherwise wait for it without a timeout.
             if (failure instanceof Error error) {
+                Mishaps.note(error);
                 throw error;
             }
             throw (RuntimeException) failure;
@@ -254,7 +258,7 @@ public final class EventLoop {
     private void drain() {
         woken.set(false);
         while (!queue.isEmpty()) {
-            Headroom.awaitHeap();
+            HeapReserve.await();
             if (!runner.compareAndSet(null, Thread.currentThread())) {
                 return;
             }
@@ -319,6 +323,7 @@ public final class EventLoop {
             // NO_MEMORY was allocated in advance.
         }
         failed.accept(cause);
+        Mishaps.note(e);
         return e;
     }
 
@@ -328,8 +333,8 @@ public final class EventLoop {
         queue.clear();
     }
 
-    /** Waits up to ten seconds until the tasks that were submitted before have run, even if the thread is interrupted. */
-    public void awaitIdle() {
+    /** Waits up to ten seconds until the tasks that were submitted before have run, even if the thread is interrupted. Returns whether they have. */
+    public boolean awaitIdle() {
         CountDownLatch done = new CountDownLatch(1);
         submit(done::countDown);
         boolean interrupted = false;
@@ -345,5 +350,6 @@ public final class EventLoop {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+        return done.getCount() == 0;
     }
 }

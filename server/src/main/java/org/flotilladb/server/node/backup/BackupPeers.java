@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -18,7 +20,6 @@ import org.flotilladb.proto.NodeBackupResponse;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.region.store.Store;
-import org.flotilladb.server.node.monitor.BoundedWait;
 
 /** The other nodes, as the backups need them. Thread-safe. */
 final class BackupPeers {
@@ -70,7 +71,7 @@ final class BackupPeers {
         Map<String, NodeBackupResponse> responses = new TreeMap<>();
         asked.forEach((address, pending) -> {
             PlacementResponse response =
-                    BoundedWait.of(pending, 2 * TIMEOUT_MS, PlacementResponse.getDefaultInstance());
+                    Waits.resultOr(pending, 2 * TIMEOUT_MS, PlacementResponse.getDefaultInstance());
             if (response.hasNodeBackup()) {
                 responses.put(address, response.getNodeBackup());
             }
@@ -80,10 +81,6 @@ final class BackupPeers {
 
     /** Runs work that a place may block for ever, such as a network file system that does not answer. */
     static <T> CompletableFuture<T> onOwnThread(Supplier<T> work) {
-        return CompletableFuture.supplyAsync(work, task -> {
-            Thread thread = new Thread(task, "flotilla-backup");
-            thread.setDaemon(true);
-            thread.start();
-        });
+        return Workers.onOwnThread("flotilla-backup", work::get);
     }
 }

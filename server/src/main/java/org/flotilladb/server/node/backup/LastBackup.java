@@ -11,13 +11,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.proto.LastBackupStep;
 import org.flotilladb.proto.NodeBackupRequest;
 import org.flotilladb.proto.NodeBackupResponse;
 import org.flotilladb.region.store.Store;
-import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -136,7 +136,7 @@ final class LastBackup implements NodeDeparture.DataRescue {
     }
 
     private void attempt(Round frozen, BooleanSupplier isWanted, long deadlineNs) {
-        List<BackupSchedules.LastFailure> failures = BoundedWait.of(
+        List<BackupSchedules.LastFailure> failures = Waits.resultOr(
                 BackupPeers.onOwnThread(() -> schedules.takeLast(failedAttempts.get() > 0))
                         .exceptionally(e -> List.of(new BackupSchedules.LastFailure(e.getMessage(), true))),
                 TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()),

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreTarget;
@@ -33,7 +34,6 @@ import org.flotilladb.proto.NodeBackupResponse;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.region.store.Store;
-import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 
 /**
@@ -209,7 +209,7 @@ public final class NodeBackups implements AutoCloseable {
                         () -> schedules.checkPlace(request.getDatabase(), request.getBackupMs()))
                 .exceptionally(failure -> earlier);
         checks.put(request.getDatabase(), new PlaceCheck(problem, earlier, System.nanoTime()));
-        return BackupPeers.onOwnThread(() -> BoundedWait.of(problem, BackupPeers.TIMEOUT_MS / 2, earlier));
+        return BackupPeers.onOwnThread(() -> Waits.resultOr(problem, BackupPeers.TIMEOUT_MS / 2, earlier));
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
@@ -37,7 +38,12 @@ final class NodeQuery {
         Map<String, CompletableFuture<Reply>> asked = new TreeMap<>();
         addresses.forEach(address -> asked.put(address, transport.ask(address, request, TIMEOUT_MS)));
         Map<String, Reply> replies = new TreeMap<>();
-        asked.forEach((address, reply) -> replies.put(address, reply.join()));
+        // A full heap may have lost the timeout of a request.
+        Reply lost = new Reply(
+                Envelope.getDefaultInstance(),
+                new MessageTransport.Failure(MessageTransport.Failure.Kind.LOST, "no answer"));
+        asked.forEach(
+                (address, reply) -> replies.put(address, Waits.hasEnded(reply, 10 * TIMEOUT_MS) ? reply.join() : lost));
         return replies;
     }
 }

@@ -2,7 +2,7 @@ package org.flotilladb.server.node.monitor;
 
 import java.util.Collection;
 import java.util.function.Supplier;
-import org.flotilladb.region.runtime.system.ThreadScheduler;
+import org.flotilladb.base.threads.Workers;
 
 /**
  * Connects to the nodes that the name server lists. The handshake tells a member the new address of this node, which no leader can
@@ -12,7 +12,7 @@ public final class DiscoveryMonitor implements AutoCloseable {
     private static final long INTERVAL_NS = 1_000_000_000L;
 
     /** A thread of its own, because a name server may be silent. */
-    private final ThreadScheduler thread = new ThreadScheduler("flotilla-discovery", 1);
+    private final Workers thread = new Workers("flotilla-discovery", 1);
 
     private final Supplier<Collection<String>> strangers;
     private final MissingNodes nodes;
@@ -21,12 +21,12 @@ public final class DiscoveryMonitor implements AutoCloseable {
     public DiscoveryMonitor(Supplier<Collection<String>> strangers, MissingNodes nodes) {
         this.strangers = strangers;
         this.nodes = nodes;
-        thread.execute(this::greet);
+        thread.repeat(0, this::greet);
     }
 
-    private void greet() {
-        thread.schedule(INTERVAL_NS, this::greet);
+    private long greet() {
         var unused = nodes.find(strangers.get());
+        return INTERVAL_NS;
     }
 
     @Override

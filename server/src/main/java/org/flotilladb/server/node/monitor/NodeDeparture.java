@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.StorePhase;
@@ -91,7 +92,7 @@ public final class NodeDeparture {
                 }
                 HandOverState state = hasCompany ? moveVotes() : HandOverState.HAND_OVER_NO_SUCCESSOR;
                 // Without an answer, the attempt is the smaller risk.
-                rescues = state == HandOverState.HAND_OVER_NO_SUCCESSOR && BoundedWait.of(hasRescue, STEP_MS, true);
+                rescues = state == HandOverState.HAND_OVER_NO_SUCCESSOR && Waits.resultOr(hasRescue, STEP_MS, true);
                 if (!rescues) {
                     warnOfLoss(state);
                 }
@@ -154,7 +155,7 @@ public final class NodeDeparture {
 
     /** True also if a node is only slow: an address that is no longer in use may swallow the request. */
     private boolean anyAnswers() {
-        return BoundedWait.of(others.find().thenApply(MissingNodes.Found::anyAnswers), STEP_MS / 5, true);
+        return Waits.resultOr(others.find().thenApply(MissingNodes.Found::anyAnswers), STEP_MS / 5, true);
     }
 
     private HandOverState moveVotes() {
@@ -191,7 +192,7 @@ public final class NodeDeparture {
     private int leadersLeft() {
         CompletableFuture<Integer> left = new CompletableFuture<>();
         store.handOver(left::complete);
-        return BoundedWait.of(left, STEP_MS, 0);
+        return Waits.resultOr(left, STEP_MS, 0);
     }
 
     private boolean mayWait(long endNs) {

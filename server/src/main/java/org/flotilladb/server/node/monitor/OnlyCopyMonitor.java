@@ -3,6 +3,7 @@ package org.flotilladb.server.node.monitor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.store.Store;
 
@@ -56,6 +57,6 @@ public final class OnlyCopyMonitor extends TimedMonitor {
     private boolean ask(boolean withoutAnswer) {
         CompletableFuture<Boolean> has = new CompletableFuture<>();
         store.hasOnlyVote(has::complete);
-        return BoundedWait.of(has, ANSWER_MS, withoutAnswer);
+        return Waits.resultOr(has, ANSWER_MS, withoutAnswer);
     }
 }

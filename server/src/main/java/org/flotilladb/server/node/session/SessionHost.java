@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.driver.session.SqlFailures;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.MessageHandler.Responder;
@@ -54,9 +53,13 @@ public final class SessionHost implements AutoCloseable {
     private final AtomicInteger held = new AtomicInteger();
 
     /** A session has one task at a time, so their number limits that of the threads. */
-    private final ExecutorService threads = Executors.newCachedThreadPool(work -> daemon(work, "flotilla-session"));
+    private final Workers threads = new Workers("flotilla-session", Integer.MAX_VALUE)
+            .withStack(STACK_BYTES)
+            .endingAfter(IDLE_SESSION_NS);
 
-    private final Thread timer = daemon(this::keepLimits, "flotilla-session-limits");
+    /** Null until it runs. */
+    private volatile @Nullable Thread timer;
+
     private final LongAdder requests = new LongAdder();
     private volatile long abandoned;
     private volatile boolean isLeaving;
@@ -72,14 +75,13 @@ public final class SessionHost implements AutoCloseable {
         this.nodes = nodes;
         this.databases = new HostedDatabases(cluster, limits.usableTemporaryBytes());
         if (serves()) {
-            timer.start();
+            Workers.loop("flotilla-session-limits", this::keepLimits);
         }
     }
 
-    private static Thread daemon(Runnable work, String name) {
-        Thread thread = new Thread(null, work, name, STACK_BYTES);
-        thread.setDaemon(true);
-        return thread;
+    /** Sets who learns of an Error that has left a session without an answer or an end. */
+    public void onError(Consumer<Error> listener) {
+        threads.onError(listener);
     }
 
     public boolean serves() {
@@ -198,11 +200,7 @@ public final class SessionHost implements AutoCloseable {
 
             @Override
             public void execute(Runnable task) {
-                try {
-                    threads.execute(task);
-                } catch (RejectedExecutionException e) {
-                    LOG.debug("The node has stopped, and with it its sessions");
-                }
+                threads.execute(task);
             }
         }
     }
@@ -239,6 +237,7 @@ public final class SessionHost implements AutoCloseable {
     }
 
     private void keepLimits() {
+        timer = Thread.currentThread();
         StatementWatch watch = null;
         String idleTransaction = "it was idle at the node " + address + " for more than " + limits.idleTransactionMs()
                 + " ms (--idle-transaction-ms)";
@@ -292,7 +291,7 @@ public final class SessionHost implements AutoCloseable {
         await(sessions::isEmpty);
         closed = true;
         LockSupport.unpark(timer);
-        threads.shutdownNow();
+        threads.close();
         databases.close();
     }
 }

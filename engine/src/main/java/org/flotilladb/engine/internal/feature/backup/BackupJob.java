@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.concurrent.Executors;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
@@ -52,7 +54,7 @@ final class BackupJob {
     /** Writes a full backup. The caller ends the job, which is null if the key space is frozen. */
     BackupInfo runScheduled(OwnedJob owned, BackupPlace place, int threads) throws SQLException {
         job = owned;
-        try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
+        try (Workers workers = new Workers("flotilla-backup", threads)) {
             return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, true, workers));
         }
     }
@@ -63,7 +65,7 @@ final class BackupJob {
             throw SqlErrorConverter.invalid("A backup of the past would be the newest one in " + path
                     + ", which a restore takes by default: write it to a file, such as before.backup.");
         }
-        try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
+        try (Workers workers = new Workers("flotilla-backup", threads)) {
             String failure = "The backup has ended with an unexpected error.";
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
@@ -78,7 +80,8 @@ final class BackupJob {
             } finally {
                 if (job != null) {
                     String message = failure;
-                    workers.runUncancelled(() -> endJob(message));
+                    // On another thread the requests succeed, although the statement of this one was cancelled.
+                    workers.call(Executors.callable(() -> endJob(message))).join();
                 }
             }
         }
@@ -108,7 +111,7 @@ final class BackupJob {
         }
     }
 
-    private BackupInfo write(BackupLocation target, boolean full, boolean isScheduled, WorkerThreads workers)
+    private BackupInfo write(BackupLocation target, boolean full, boolean isScheduled, Workers workers)
             throws IOException, SQLException {
         Passphrase passphrase = Passphrase.ofProcess();
         PlaceOwnership ownership = database.ownership(job == null);

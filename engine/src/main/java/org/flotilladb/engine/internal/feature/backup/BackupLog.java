@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -44,9 +45,7 @@ final class BackupLog {
     }
 
     void start() {
-        Thread thread = new Thread(null, this::followUntilClosed, "flotilla-backup-log", 0, false);
-        thread.setDaemon(true);
-        thread.start();
+        Workers.loop("flotilla-backup-log", this::followUntilClosed);
     }
 
     private void followUntilClosed() {
@@ -59,7 +58,7 @@ final class BackupLog {
                     // After a long failure each attempt may scan the database, so it gets the whole pause.
                     pauseMs -= isFailing ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
                     lastFailure = "";
-                } catch (RuntimeException | Error e) {
+                } catch (RuntimeException e) {
                     pauseMs = POLL_MS;
                     if (closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
                         lastFailure = e.toString();

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
@@ -57,7 +58,7 @@ public final class BackupRestore implements VerifiedBackup {
     }
 
     private void read(BackupListener listener) throws IOException {
-        try (WorkerThreads workers = new WorkerThreads("flotilla-restore-log", LOG_THREADS)) {
+        try (Workers workers = new Workers("flotilla-restore-log", LOG_THREADS)) {
             log.read(workers);
         }
         byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));

@@ -9,9 +9,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -29,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BackupScheduler implements BackupSchedules {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
-    private static final long POLL_MS = 1000;
+    private static final long POLL_NS = 1_000_000_000L;
     private static final long MAX_JOIN_MS = 1000;
     private static final long MAX_STORE_MS = 20_000;
 
@@ -43,7 +46,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     private long epoch = -1;
     private String lastFailure = "";
-    private volatile Thread thread;
+    private volatile Workers thread;
 
     public BackupScheduler(ScheduleHost host, BackupClock clock) {
         this.host = host;
@@ -51,27 +54,16 @@ public final class BackupScheduler implements BackupSchedules {
     }
 
     public BackupScheduler start() {
-        thread = new Thread(null, this::pollUntilClosed, "flotilla-backup-schedule", 0, false);
-        thread.setDaemon(true);
-        thread.start();
+        thread = new Workers("flotilla-backup-schedule", 1);
+        thread.repeat(POLL_NS, this::pollOrLog);
         return this;
     }
 
-    private void pollUntilClosed() {
-        try {
-            while (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
-                pollOrLog();
-            }
-        } catch (InterruptedException e) {
-            LOG.warn("This process takes no more scheduled backups, because their thread was interrupted");
-        }
-    }
-
-    private void pollOrLog() {
+    private long pollOrLog() {
         try {
             poll();
             lastFailure = "";
-        } catch (RuntimeException | Error e) {
+        } catch (RuntimeException e) {
             // Without a schedule, an unavailable cluster is not the concern of this class.
             boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
             if (matters && closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
@@ -79,6 +71,7 @@ public final class BackupScheduler implements BackupSchedules {
                 LOG.warn("The scheduled backups are delayed: {}", lastFailure);
             }
         }
+        return POLL_NS;
     }
 
     /** Takes the backups that are due. Tests call it instead of {@link #start}. */
@@ -121,11 +114,14 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public void storeChanges(BooleanSupplier isLast) {
-        try (WorkerThreads worker = new WorkerThreads("flotilla-backup-log", 1)) {
+        try {
             if (closed.getCount() > 0 && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
-                CompletableFuture.runAsync(() -> pollLogs(isLast.getAsBoolean()), worker)
-                        .orTimeout(MAX_STORE_MS, TimeUnit.MILLISECONDS)
-                        .join();
+                CompletableFuture<?> stored = Workers.onOwnThread(
+                        "flotilla-backup-log", Executors.callable(() -> pollLogs(isLast.getAsBoolean())));
+                if (!Waits.hasEnded(stored, MAX_STORE_MS)) {
+                    throw new CompletionException(new TimeoutException());
+                }
+                stored.join();
             }
         } catch (KeySpaceException | CompletionException e) {
             if (!schedules.isEmpty()) {
@@ -203,12 +199,9 @@ public final class BackupScheduler implements BackupSchedules {
     public void close() {
         closed.countDown();
         databases.values().forEach(ScheduledDatabase::close);
-        try {
-            if (thread != null) {
-                thread.join(MAX_JOIN_MS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (thread != null) {
+            thread.finish();
+            thread.awaitEnd(MAX_JOIN_MS);
         }
     }
 }

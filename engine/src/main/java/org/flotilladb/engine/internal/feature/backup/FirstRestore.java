@@ -7,6 +7,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.RestoreSource;
@@ -72,9 +73,9 @@ public final class FirstRestore implements BackupListener {
     public boolean run() throws SQLException {
         for (int attempt = 1; BackupErrors.converted(source, this::awaitTurn) == Turn.OWN; attempt++) {
             CountDownLatch ended = new CountDownLatch(1);
-            try (WorkerThreads renewer = new WorkerThreads("flotilla-restore-lease", 1)) {
+            try {
                 hasLostTurn = false;
-                renewer.execute(() -> renewUntil(ended));
+                Workers.loop("flotilla-restore-lease", () -> renewUntil(ended));
                 return restoreNewest();
             } catch (SQLException e) {
                 // After a long pause of this process, another one has replaced its restore.

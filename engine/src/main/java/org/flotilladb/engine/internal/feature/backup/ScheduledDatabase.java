@@ -86,10 +86,11 @@ final class ScheduledDatabase {
     /** Starts or ends the log. */
     synchronized void runLog(boolean isWanted, boolean hasThread) {
         if (isWanted && !closed && log == null) {
-            log = new BackupLog(source, host);
+            BackupLog next = new BackupLog(source, host);
             if (hasThread) {
-                log.start();
+                next.start();
             }
+            log = next;
         } else if (!isWanted && log != null) {
             log.close();
             log = null;

@@ -4,12 +4,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.flotilladb.base.threads.Waits;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.alter.CatalogEdit;
@@ -169,16 +168,21 @@ public final class BatchFunctions {
         try {
             return await(job, batches);
         } catch (CompletionException e) {
-            throw failed(id, batches, (SQLException) Objects.requireNonNull(e.getCause()));
+            if (e.getCause() instanceof SQLException cause) {
+                throw failed(id, batches, cause);
+            }
+            throw new SQLException(
+                    "Job " + id + " was interrupted by " + e.getCause()
+                            + ". It continues in the background: see FLOTILLA.JOBS.",
+                    "08007",
+                    e.getCause());
         }
     }
 
     /** A cancellation of the statement cancels the job. */
     private long await(LeasedJob job, BatchJob batches) {
         CompletableFuture<Long> end = batches.start();
-        while (!end.handle((rows, failure) -> true)
-                .completeOnTimeout(false, POLL_MS, TimeUnit.MILLISECONDS)
-                .join()) {
+        while (!Waits.hasEnded(end, POLL_MS)) {
             Progress.tell(() -> "Job " + job.id() + ": " + batches.changedRows() + " changed");
             try {
                 session.checkCanceled();

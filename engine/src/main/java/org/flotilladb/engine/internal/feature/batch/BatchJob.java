@@ -59,7 +59,6 @@ final class BatchJob {
     private final LeasedJob job;
     private final BatchCheckpoint first;
     private final boolean isOfCaller;
-    private final CompletableFuture<Long> end = new CompletableFuture<>();
     private volatile RowPosition position;
 
     /** @param isOfCaller whether a statement of this process waits for the result */
@@ -73,8 +72,7 @@ final class BatchJob {
 
     /** Completes with the number of changed rows, or with an SQLException, when this process has stopped working on the job. */
     CompletableFuture<Long> start() {
-        new BatchThread(job.id(), this::run).start();
-        return end;
+        return BatchThread.start(job, this::run);
     }
 
     /** As far as this process knows. Any thread. */
@@ -87,16 +85,15 @@ final class BatchJob {
                 + ". Give these to its URL, or repeat the call in one of its connections.";
     }
 
-    private void run() {
-        Exception failure = new IllegalStateException("The thread of the job has ended with an Error.");
+    /** After an Error the job is left to its next owner, which may be this process. */
+    private long run() throws SQLException {
+        SQLException failure = null;
         try {
             runBatches();
-            failure = null;
         } catch (SQLException | RuntimeException e) {
-            failure = e;
-        } finally {
-            finish(failure == null ? null : asSqlException(failure));
+            failure = asSqlException(e);
         }
+        return finish(failure);
     }
 
     private void runBatches() throws SQLException {
@@ -135,7 +132,7 @@ final class BatchJob {
                         .getSQLException();
     }
 
-    private void finish(@Nullable SQLException failure) {
+    private long finish(@Nullable SQLException failure) throws SQLException {
         SQLException outcome = failure;
         if (failure != null && !isOfCaller && MISSING_CLASS_CODES.contains(failure.getErrorCode())) {
             outcome = new UnsuitedException(String.valueOf(failure.getMessage()));
@@ -150,12 +147,11 @@ final class BatchJob {
             // The job has ended already, or has another owner. Without a response, the next owner records its end.
         } finally {
             job.close();
-            if (outcome == null) {
-                end.complete(position.changedRows());
-            } else {
-                end.completeExceptionally(outcome);
-            }
         }
+        if (outcome != null) {
+            throw outcome;
+        }
+        return position.changedRows();
     }
 
     static String shortened(String error) {

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.internal.alter.JobStatement;
 import org.flotilladb.engine.internal.job.JobRecord;
@@ -55,7 +55,7 @@ public final class BatchScheduler {
     private record NextRun(String schedule, long lastJob) {}
 
     /** Guarded by this. */
-    private @Nullable Future<?> nextPoll;
+    private Workers.@Nullable Task nextPoll;
 
     public BatchScheduler(FlotillaDatabase database) {
         this.database = database;

@@ -7,10 +7,9 @@ import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.flotilladb.base.threads.Timers;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.H2Sessions;
@@ -169,16 +168,15 @@ public final class PastFunctions {
 
     /** Each kind of cancellation and timeout sets the deadline of H2's session, which tells no listener of it. */
     private static void passCancellation(SessionLocal session, FlotillaSession past, AtomicBoolean isOver) {
-        CompletableFuture.delayedExecutor(CANCEL_POLL_MS, TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(() -> {
-                    if (!isOver.get()) {
-                        long deadlineNs = session.getCancel();
-                        if (deadlineNs != 0 && System.nanoTime() - deadlineNs >= 0) {
-                            past.cancel();
-                        }
-                        passCancellation(session, past, isOver);
-                    }
-                });
+        Timers.after(CANCEL_POLL_MS, () -> {
+            if (!isOver.get()) {
+                long deadlineNs = session.getCancel();
+                if (deadlineNs != 0 && System.nanoTime() - deadlineNs >= 0) {
+                    past.cancel();
+                }
+                passCancellation(session, past, isOver);
+            }
+        });
     }
 
     private static List<Column> columnsOf(ResultInterface result) {

@@ -1,12 +1,15 @@
 package org.flotilladb.engine.internal.feature.backup.file;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.zip.Deflater;
+import org.flotilladb.base.threads.Waits;
 
 /** Cuts a stream of bytes into blocks, compresses them in parallel, and writes them in their order. Used by one thread. */
 final class BlockWriter {
@@ -23,7 +26,7 @@ final class BlockWriter {
     /** Null without encryption. */
     private final BlockCipher cipher;
 
-    private final ArrayDeque<CompletableFuture<byte[]>> pending = new ArrayDeque<>();
+    private final ArrayDeque<FutureTask<byte[]>> pending = new ArrayDeque<>();
     private byte[] block = new byte[BLOCK_BYTES];
     private int size;
     private long blocks;
@@ -66,7 +69,7 @@ final class BlockWriter {
             endBlock(true);
         }
         while (!pending.isEmpty()) {
-            out.write(pending.remove().join());
+            out.write(awaitOldest());
         }
         return blocks;
     }
@@ -75,11 +78,24 @@ final class BlockWriter {
         byte[] full = block;
         int length = size;
         long index = blocks++;
-        pending.add(CompletableFuture.supplyAsync(() -> compress(full, length, index, isLast), compressors));
+        FutureTask<byte[]> compressed = new FutureTask<>(() -> compress(full, length, index, isLast));
+        compressors.execute(compressed);
+        pending.add(compressed);
         block = new byte[BLOCK_BYTES];
         size = 0;
         while (!pending.isEmpty() && (pending.element().isDone() || pending.size() == MAX_PENDING_BLOCKS)) {
-            out.write(pending.remove().join());
+            out.write(awaitOldest());
+        }
+    }
+
+    private byte[] awaitOldest() throws IOException {
+        try {
+            return Waits.result(pending.remove());
+        } catch (ExecutionException e) {
+            throw new IOException("a block cannot be compressed: " + e.getCause(), e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the thread was interrupted");
         }
     }
 

@@ -15,8 +15,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Waits;
 import org.jspecify.annotations.Nullable;
 
 /** The response to one attempt. Each failure is a {@link BucketException} or an interrupt. Used by one thread. */
@@ -51,7 +54,7 @@ final class AwsResponse implements AutoCloseable {
         HttpClient client = SharedHttpClient.of(settings);
         AwsResponse response;
         try {
-            response = new AwsResponse(client.send(request, BodyHandlers.ofPublisher()), timeoutMs, token);
+            response = new AwsResponse(await(client.sendAsync(request, BodyHandlers.ofPublisher())), timeoutMs, token);
         } catch (IOException e) {
             throw broken(request.uri(), e);
         } catch (InterruptedException e) {
@@ -61,6 +64,17 @@ final class AwsResponse implements AutoCloseable {
             throw response.refusal(XmlElement.parse(response.finish()));
         }
         return response;
+    }
+
+    /** The timeout of the request relies on a thread of the client, which a full heap may have ended. */
+    private static <T> T await(CompletableFuture<T> response) throws IOException, InterruptedException {
+        try {
+            return Waits.result(response);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } finally {
+            response.cancel(true);
+        }
     }
 
     String header(String name) {

@@ -12,23 +12,28 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.flotilladb.base.threads.Mishaps;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps one HTTP client for the process, because Java 17 cannot close one. Its threads are daemons. Thread-safe. */
 final class SharedHttpClient {
     private static @Nullable HttpClient client;
     private static String trustedFile = "";
+    private static long createdEpoch;
 
     private SharedHttpClient() {}
 
     static synchronized HttpClient of(AwsSettings settings) throws BucketException {
         String file = settings.get("aws.caBundle", "AWS_CA_BUNDLE");
-        if (client == null || !file.equals(trustedFile)) {
+        // A full heap ends the thread of the client's selector, after which no request ends.
+        long epoch = Mishaps.epoch();
+        if (client == null || !file.equals(trustedFile) || epoch != createdEpoch) {
             // With HTTP/2, idle downloads would fill large buffers and block the others on their connection.
             HttpClient.Builder builder =
                     HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(10));
             client = (file.isEmpty() ? builder : builder.sslContext(trusting(file))).build();
             trustedFile = file;
+            createdEpoch = epoch;
         }
         return client;
     }

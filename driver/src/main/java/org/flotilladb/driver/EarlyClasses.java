@@ -1,0 +1,128 @@
+package org.flotilladb.driver;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Workers;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+
+/**
+ * Initializes Flotilla's classes while the heap has room. Java never repeats an initializer that has failed, and the classes for conflicts,
+ * elections and stops are first needed just when the heap is full. It follows the references in the class files, which works in any kind
+ * of jar. Safe for use by many threads.
+ */
+final class EarlyClasses {
+    /** A short program should not pay for this. */
+    private static final long DELAY_NS = 3_000_000_000L;
+
+    private static final String OWN = "org/flotilladb/";
+    private static final String NODES = OWN + "server/node/EmbeddedNodes";
+    private static final int CLASS_CONSTANT = 7;
+
+    /** Their initializers register a driver or start a thread, or belong to a relocated library. */
+    private static final Pattern NEVER =
+            Pattern.compile(OWN + "(Driver|FlotillaDataSource|base/Unreachable|shaded/.*)");
+
+    /** A directory needs no network, whose classes take much memory. */
+    private static final Pattern OF_NETWORK =
+            Pattern.compile(OWN + "(proto/\\w+/.*|server/node/\\w+/.*|driver/session/.*)");
+
+    /** An application that has logged no exception yet needs these for the first Error. */
+    private static final List<String> OF_LOGGERS =
+            List.of("ch.qos.logback.classic.spi.ThrowableProxy", "ch.qos.logback.classic.spi.ThrowableProxyUtil");
+
+    private static final Set<JdbcUrl.Kind> DONE = ConcurrentHashMap.newKeySet();
+
+    private EarlyClasses() {}
+
+    /** Returns what ends the work. A database in memory usually belongs to a test, so it does without. */
+    static AutoCloseable initializeSoon(JdbcUrl.Kind kind) {
+        Workers thread = new Workers("flotilla-classes", 1).endingAfter(0);
+        if (kind != JdbcUrl.Kind.MEMORY && !DONE.contains(kind)) {
+            thread.persist(DELAY_NS, () -> {
+                OF_LOGGERS.forEach(EarlyClasses::initialize);
+                visit(kind, thread::isClosed, EarlyClasses::initialize);
+                if (!thread.isClosed()) {
+                    DONE.add(kind);
+                }
+            });
+        }
+        return thread::finish;
+    }
+
+    /** Passes the name of each class with an initializer that this kind of database may need. */
+    static void visit(JdbcUrl.Kind kind, BooleanSupplier isStopped, Consumer<String> action) {
+        String driver = OpenDatabases.class.getName().replace('.', '/');
+        Deque<String> open = new ArrayDeque<>(kind == JdbcUrl.Kind.CLUSTER ? List.of(driver) : List.of(driver, NODES));
+        Set<String> seen = new HashSet<>(open);
+        while (!open.isEmpty() && !isStopped.getAsBoolean()) {
+            String name = open.remove();
+            boolean isSkipped = NEVER.matcher(name).matches()
+                    || (kind == JdbcUrl.Kind.FILE && OF_NETWORK.matcher(name).matches());
+            ClassReader file = isSkipped ? null : read(name);
+            if (file == null) {
+                continue;
+            }
+            if (hasInitializer(file)) {
+                action.accept(name.replace('/', '.'));
+            }
+            char[] buffer = new char[file.getMaxStringLength()];
+            for (int i = 1; i < file.getItemCount(); i++) {
+                int offset = file.getItem(i);
+                String used =
+                        offset > 0 && file.readByte(offset - 1) == CLASS_CONSTANT ? file.readUTF8(offset, buffer) : "";
+                if (used.startsWith(OWN) && seen.add(used)) {
+                    open.add(used);
+                }
+            }
+        }
+    }
+
+    /** Returns null if the class loader does not give the file. */
+    private static ClassReader read(String name) {
+        try (InputStream in = EarlyClasses.class.getClassLoader().getResourceAsStream(name + ".class")) {
+            return in == null ? null : new ClassReader(in);
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    private static boolean hasInitializer(ClassReader file) {
+        boolean[] found = {false};
+        file.accept(
+                new ClassVisitor(Opcodes.ASM9) {
+                    @Override
+                    public MethodVisitor visitMethod(
+                            int access, String name, String type, String signature, String[] exceptions) {
+                        found[0] |= name.equals("<clinit>");
+                        return null;
+                    }
+                },
+                ClassReader.SKIP_CODE | ClassReader.SKIP_DEBUG);
+        return found[0];
+    }
+
+    private static void initialize(String name) {
+        if (!HeapReserve.isAvailable()) {
+            // The work begins again later.
+            throw new OutOfMemoryError("The Java heap has no room to initialize classes");
+        }
+        try {
+            Class.forName(name, true, EarlyClasses.class.getClassLoader());
+        } catch (ClassNotFoundException | LinkageError e) {
+            // It needs a library or a module that this application does without. A real use reports that.
+        }
+    }
+}
