@@ -23,6 +23,7 @@ jobs:
           - kills
           - histories migrations
           - processors
+          - heaps packaging
           - sessions figures restarts
           - upgrades suites
           - frameworks jlink repository staged

@@ -1,6 +1,9 @@
 package org.flotilladb.flyway;
 
 import java.sql.Connection;
+import org.flotilladb.driver.ServiceFiles;
+import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.extensibility.Plugin;
 import org.flywaydb.core.internal.database.h2.H2DatabaseType;
 
 /**
@@ -9,6 +12,15 @@ import org.flywaydb.core.internal.database.h2.H2DatabaseType;
  * product's name. Flyway finds this class by {@link java.util.ServiceLoader}; without Flyway nothing loads it.
  */
 public final class FlotillaDatabaseType extends H2DatabaseType {
+    /** Flyway asks this before it looks at a URL. Without its own plug-ins it would fail later, with a message that names no cause. */
+    @Override
+    public boolean isEnabled() {
+        ServiceFiles.hidesLibrary(Plugin.class).ifPresent(message -> {
+            throw new FlywayException(message);
+        });
+        return true;
+    }
+
     @Override
     public String getName() {
         return "Flotilla";

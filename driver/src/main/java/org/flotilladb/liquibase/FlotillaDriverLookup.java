@@ -1,8 +1,11 @@
 package org.flotilladb.liquibase;
 
+import liquibase.database.Database;
 import liquibase.database.DatabaseConnection;
 import liquibase.database.core.H2Database;
+import liquibase.exception.UnexpectedLiquibaseException;
 import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.driver.ServiceFiles;
 
 /**
  * Tells Liquibase the driver of {@code jdbc:flotilla:} URLs, for its Maven plug-in and its command line. It claims no
@@ -17,11 +20,20 @@ public final class FlotillaDriverLookup extends H2Database {
 
     @Override
     public String getDefaultDriver(String url) {
+        requireOtherDatabases();
         return DatabaseAccess.accepts(url) ? "org.flotilladb.Driver" : null;
     }
 
     @Override
     public boolean isCorrectDatabaseImplementation(DatabaseConnection connection) {
+        requireOtherDatabases();
         return false;
+    }
+
+    /** Without them, Liquibase would go on, and skip the change sets for H2. */
+    private static void requireOtherDatabases() {
+        ServiceFiles.hidesLibrary(Database.class).ifPresent(message -> {
+            throw new UnexpectedLiquibaseException(message);
+        });
     }
 }

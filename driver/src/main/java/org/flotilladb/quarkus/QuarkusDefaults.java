@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.eclipse.microprofile.config.spi.ConfigSource;
 import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.driver.ServiceFiles;
 
 /** Adds the kind and the driver to each data source that has a URL of Flotilla. Quarkus reads both during its build. */
 public final class QuarkusDefaults implements ConfigSourceFactory {
@@ -20,6 +21,9 @@ public final class QuarkusDefaults implements ConfigSourceFactory {
 
     @Override
     public Iterable<ConfigSource> getConfigSources(ConfigSourceContext context) {
+        ServiceFiles.hidesLibrary(ConfigSourceFactory.class)
+                .ifPresent(message ->
+                        System.getLogger(QuarkusDefaults.class.getName()).log(System.Logger.Level.WARNING, message));
         Map<String, String> defaults = new HashMap<>();
         for (Iterator<String> names = context.iterateNames(); names.hasNext(); ) {
             String name = names.next();

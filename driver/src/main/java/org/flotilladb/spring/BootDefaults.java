@@ -19,6 +19,8 @@ public final class BootDefaults
     private static final String NODES = "flotillaNodes";
     private static final String LISTENERS = "flotillaListeners";
 
+    private static final String DATABASE = "flotillaInitializedDatabase";
+
     static {
         // A modular application may leave the jars of Spring that it does not name on the class path.
         BootDefaults.class
@@ -39,9 +41,10 @@ public final class BootDefaults
         if (!beans.containsSingleton(NODES)) {
             beans.registerSingleton(NODES, new NodeLifecycle(beans));
             beans.registerSingleton(LISTENERS, new ChangeMethods(beans));
-            if (beans instanceof BeanDefinitionRegistry registry) {
+            // With AOT processing, the code that the build has generated has registered it.
+            if (beans instanceof BeanDefinitionRegistry registry && !beans.containsBeanDefinition(DATABASE)) {
                 registry.registerBeanDefinition(
-                        "flotillaInitializedDatabase",
+                        DATABASE,
                         BeanDefinitionBuilder.rootBeanDefinition(ChangeMethods.InitializedDatabase.class)
                                 .setLazyInit(true)
                                 .setRole(BeanDefinition.ROLE_INFRASTRUCTURE)

@@ -1,0 +1,3 @@
+--liquibase formatted sql
+--changeset harbor:1 dbms:h2
+CREATE TABLE berth (id INT);

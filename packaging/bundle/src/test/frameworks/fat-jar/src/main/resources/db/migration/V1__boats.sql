@@ -1,0 +1,1 @@
+CREATE TABLE boat (name VARCHAR(20));
