@@ -438,7 +438,7 @@ final class OpenDatabases {
         }
     }
 
-    /** Opens a database again that an Error has stopped, unless a connection has done that, or nobody needs it any more. */
+    /** Opens a database again that an Error has stopped, unless a connection has done that, or it was closed. */
     private static void reopen(Open open) throws SQLException {
         if (open.node != null) {
             OpenNodes.enter(open.node);

@@ -85,7 +85,7 @@ public final class Workers implements Executor, AutoCloseable {
         return this;
     }
 
-    /** Sets who learns that an Error has ended a task without a future. The listener is called again if it throws. */
+    /** Sets the listener for an Error that has ended a task without a future. It is called again if it throws. */
     public void onError(Consumer<Error> listener) {
         onError = listener;
     }

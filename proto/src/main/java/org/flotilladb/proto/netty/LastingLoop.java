@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.flotilladb.base.threads.HeapReserve;
 import org.flotilladb.base.threads.Mishaps;
 
-/** An event loop that outlasts an Error. Netty's own would end for good, and close its connections. Safe for use by many threads. */
+/** An event loop that outlasts an Error. Netty's own would end permanently, and close its connections. Safe for use by many threads. */
 class LastingLoop extends SingleThreadIoEventLoop {
     private static final long PAUSE_NS = 50_000_000L;
 

@@ -90,7 +90,7 @@ public final class NettyThreads implements AutoCloseable {
         }
     }
 
-    /** Sets who learns of an Error that may have lost a message or a response. The listener must not allocate. */
+    /** Sets the listener for an Error that may have lost a message or a response. It must not allocate. */
     public void onError(Consumer<Error> listener) {
         onError = listener;
     }

@@ -709,7 +709,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         }
         close();
         if (!loop.awaitIdle() && Mishaps.errorOf(stop.failure()) != null) {
-            // Nobody has asked for this stop, so it must not risk the process by closing files that a stalled call
+            // The application has not asked for this stop, so it must not risk the process by closing files that a
+            // stalled call
             // still uses.
             throw new Parts.StillBusyException("The loop of the Store still waits, probably for its disk.");
         }

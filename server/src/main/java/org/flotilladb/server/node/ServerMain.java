@@ -3,6 +3,8 @@ package org.flotilladb.server.node;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.flotilladb.base.threads.HeapReserve;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.server.node.join.NodeStartException;
@@ -46,6 +48,7 @@ public final class ServerMain {
                 if (restarts >= MAX_RESTARTS || !(hasError || node.needsRestart())) {
                     break;
                 }
+                HeapReserve.await();
                 close(node, stopSignal.takeFatal() + " The node restarts.", new AtomicInteger(), new CountDownLatch(1));
                 node = start(options.withLostLogAccepted(false), limits, stopSignal);
                 if (node == null) {
@@ -64,6 +67,10 @@ public final class ServerMain {
             }
             close(node, stopSignal.takeFatal(), code, stopped);
             return code.get();
+        } catch (RuntimeException | Error e) {
+            // The shutdown hook ends the process with this code.
+            code.set(1);
+            throw e;
         } finally {
             stopped.countDown();
         }
@@ -72,8 +79,9 @@ public final class ServerMain {
     /** Returns null if the node cannot start. The reason was printed. */
     private static ServerNode start(NodeOptions options, NodeLimits limits, StopSignal stopSignal) {
         try {
-            ServerNode node = ServerNode.start(options, limits, stopSignal::fail, System.out::println);
-            node.backups().startDatabases(options.restores(), stopSignal::fail);
+            Consumer<String> fatal = stopSignal.forNextNode();
+            ServerNode node = ServerNode.start(options, limits, fatal, System.out::println);
+            node.backups().startDatabases(options.restores(), fatal);
             return node;
         } catch (NodeStartException | StorageException e) {
             System.err.println("flotilla server: " + e.getMessage());
@@ -93,6 +101,7 @@ public final class ServerMain {
     /** Waits for SIGTERM or for a fatal error of the node. Safe for use by many threads. */
     private static final class StopSignal {
         private boolean requested;
+        private int starts;
         private String fatal;
 
         synchronized void requestStop() {
@@ -100,8 +109,15 @@ public final class ServerMain {
             notifyAll();
         }
 
-        synchronized void fail(String message) {
-            fatal = fatal == null ? message : fatal;
+        /** Several parts of a node may report its failure, also late. That must not stop its successor. */
+        synchronized Consumer<String> forNextNode() {
+            int number = ++starts;
+            fatal = null;
+            return message -> fail(number, message);
+        }
+
+        private synchronized void fail(int ofStart, String message) {
+            fatal = fatal == null && ofStart == starts ? message : fatal;
             notifyAll();
         }
 

@@ -30,6 +30,7 @@ class DocumentedNamesTest {
             "Progress.State", // inherited
             "TimeoutStopSec", // systemd
             "currentValueFor", // a private field of H2
+            "mergeServiceFiles", // Gradle's Shadow plugin
             "missingNodes", // in the health of Spring Boot
             "org.flotilladb.Statement", // an event of Java Flight Recorder
             "tableScan", // in plans

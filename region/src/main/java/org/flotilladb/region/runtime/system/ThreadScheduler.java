@@ -25,7 +25,7 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         workers = new Workers(name, threads);
     }
 
-    /** Sets who learns that an Error has ended a task. */
+    /** Sets the listener for an Error that has ended a task. */
     public void onError(Consumer<Error> listener) {
         workers.onError(listener);
     }

@@ -79,7 +79,7 @@ public final class SessionHost implements AutoCloseable {
         }
     }
 
-    /** Sets who learns of an Error that has left a session without an answer or an end. */
+    /** Sets the listener for an Error that has left a session without an answer or an end. */
     public void onError(Consumer<Error> listener) {
         threads.onError(listener);
     }
