@@ -25,7 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** What an Error or a stall in a thread does to its node, and who sees it. */
 @Isolated
-@Timeout(300)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NodeErrorsTest {
     private final ThreadFaults faults = new ThreadFaults();
 
@@ -54,8 +54,10 @@ class NodeErrorsTest {
         try (ServerNode node =
                 ServerNode.start(NodeOptions.of(folder, ReservedPorts.address()), fatal::complete, notice -> {})) {
             assertEquals(200, live(node));
-            faults.arm(FaultPoint.HANDLER, "flotilla-store", 2);
-            faults.arm(FaultPoint.TASK, "flotilla-store", 1);
+            // The nodes that other tests have left in this JVM have threads with the same names.
+            node.storage.scheduler.execute(() -> {
+                throw new OutOfMemoryError("in a test");
+            });
             assertTrue(fatal.join().contains("OutOfMemoryError"), fatal.join());
             assertNotNull(node.error());
             assertEquals(503, live(node));

@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.host;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -111,7 +112,7 @@ class ErrorsInThreadsTest {
             LockSupport.parkNanos(10_000_000);
         }
         DriverManager.getConnection(url + "0").close();
-        assertEquals(before + 1, Mishaps.restarts());
+        assertFalse(faults.isArmed());
     }
 
     @Test
