@@ -189,8 +189,9 @@ public class PastTableTest {
         run("CREATE SEQUENCE calls");
         String source =
                 "FLOTILLA_CHANGES(CASE WHEN NEXT VALUE FOR calls > 0 THEN '" + before + "' END, NULL, 'orders')";
-        String query = "SELECT COUNT(DISTINCT c.POSITION) FROM orders LEFT JOIN " + source + " c ON c.KIND = 'END'";
-        assertEquals(List.of("1"), run(query));
+        // H2 rejects NEXT VALUE in a grouped query.
+        String query = "SELECT DISTINCT c.POSITION FROM orders LEFT JOIN " + source + " c ON c.KIND = 'END'";
+        assertEquals(1, run(query).size());
         assertEquals(List.of("TRUE"), run("VALUES NEXT VALUE FOR calls < 10"));
 
         run("CREATE VIEW recent AS SELECT * FROM FLOTILLA.FLOTILLA_CHANGES('" + before + "', NULL, 'copied')");
