@@ -1,6 +1,7 @@
 package org.flotilladb.raft;
 
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
@@ -43,6 +44,8 @@ public final class Config {
     final boolean holdUntilDurable;
     final int hibernateAfterTicks;
     final LongPredicate hibernateWithout;
+    /** Null if terms always rise by one. */
+    final BooleanSupplier randomTerms;
 
     private Config(Builder b) {
         id = b.id;
@@ -80,6 +83,7 @@ public final class Config {
         holdUntilDurable = b.holdUntilDurable;
         hibernateAfterTicks = b.hibernateAfterTicks;
         hibernateWithout = b.hibernateWithout;
+        randomTerms = b.randomTerms;
     }
 
     /**
@@ -128,6 +132,7 @@ public final class Config {
         private boolean holdUntilDurable = true;
         private int hibernateAfterTicks;
         private LongPredicate hibernateWithout = peer -> false;
+        private BooleanSupplier randomTerms;
 
         private Builder(long id, Storage storage) {
             this.id = id;
@@ -332,6 +337,16 @@ public final class Config {
          */
         public Builder commitStep(int entries) {
             commitStep = entries;
+            return this;
+        }
+
+        /**
+         * Lets a candidate raise its term by a random step of up to 2<sup>20</sup>, while the supplier returns true. Peers
+         * whose storage was set back then do not use a term again, provided that each start has another {@link #seed}. By
+         * default, terms rise by one. All peers of the group must have this setting before any supplier returns true.
+         */
+        public Builder randomTerms(BooleanSupplier isOn) {
+            randomTerms = Objects.requireNonNull(isOn, "isOn");
             return this;
         }
 

@@ -86,9 +86,11 @@ final class LeaderLease {
                     && node.leader != 0
                     && node.electionElapsed < node.config.electionTick;
         }
-        // The transfer flag refers to the term before the requested one. This peer may have entered the requested term
-        // already.
-        if (request.transferFlag() && (request.term() == node.term + 1 || request.term() == node.term)) {
+        // The transfer flag refers to the term that the candidate has left. Its log ends with an entry of that term,
+        // which a
+        // random step does not reveal. This peer may have entered the requested term already.
+        long leftTerm = node.config.randomTerms == null ? request.term() - 1 : request.logTerm();
+        if (request.transferFlag() && (leftTerm == node.term || request.term() == node.term)) {
             return false;
         }
         return hasVotePromise() || (node.isLeader() && node.nowNs < leaseUntilNs());

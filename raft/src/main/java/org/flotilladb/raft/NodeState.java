@@ -7,6 +7,8 @@ import org.flotilladb.raft.tracker.ReplicationProgress;
  * role.
  */
 final class NodeState {
+    private static final int TERM_STEP_BITS = 20;
+
     final Config config;
     final long id;
     final RaftLog log;
@@ -95,7 +97,8 @@ final class NodeState {
         if (role == Role.LEADER) {
             throw new RaftInvariantException("peer " + id + " cannot campaign while it leads term " + term);
         }
-        enterTerm(term + 1);
+        boolean isRandom = config.randomTerms != null && config.randomTerms.getAsBoolean();
+        enterTerm(term + 1 + (isRandom ? nextRandom() >>> (Long.SIZE - TERM_STEP_BITS) : 0));
         role = Role.CANDIDATE;
         vote = id;
     }

@@ -315,6 +315,31 @@ class LeaderLeaseTest {
     }
 
     @Test
+    void withRandomTermsTransferSuspendsVotePromiseOnlyForTheTermOfTheLog() {
+        RaftTestGroup group = RaftTestGroup.of(
+                3,
+                config -> config.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
+                        .promiseAtStart(false)
+                        .randomTerms(() -> true));
+        group.elect(1);
+        long first = group.node(1).term();
+        group.node(1).transferLeader(2, group.nowNs);
+        group.settle();
+        long second = group.node(2).term();
+        assertTrue(group.node(2).isLeader());
+        assertTrue(first > 1 && second > first + 1);
+
+        group.deliver(Message.to(3, MessageType.VOTE)
+                .from(1)
+                .term(second + 1)
+                .log(first, 99)
+                .transferFlag(true)
+                .build());
+
+        assertEquals(second, group.node(3).term());
+    }
+
+    @Test
     void timeoutNowOfOlderTermIsIgnored() {
         RaftTestGroup group = RaftTestGroup.withLeases(3);
         group.elect(1);

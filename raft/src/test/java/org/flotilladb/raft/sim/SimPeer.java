@@ -110,6 +110,10 @@ final class SimPeer {
                 .maxCommittedPerReadyBytes(sim.maxCommittedBytes)
                 .applied(again ? applied - 1 : applied)
                 .seed(sim.random.next());
+        if (sim.batchedAppends) {
+            // Peers learn at different times that they may use them.
+            builder.randomTerms(() -> applied > 10 * id);
+        }
         if (sim.leases) {
             builder.leases(sim.promiseNs(), RaftSimulation.RATE_ERROR, RaftSimulation.MARGIN_NS)
                     .promiseAtStart(promised);
