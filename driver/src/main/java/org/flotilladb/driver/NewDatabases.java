@@ -51,6 +51,13 @@ public final class NewDatabases {
         }
     }
 
+    /** Such an application needs no login itself, but nobody else could log in as its user. */
+    static boolean isAnonymousWithCertificates(JdbcUrl url) {
+        return url.kind() == JdbcUrl.Kind.NODE
+                && !url.text(UrlSetting.CERTS).isEmpty()
+                && ConnectionSecurity.user(url).isEmpty();
+    }
+
     /** An application with a node needs no login, so its own credentials become those of the administrator. */
     static void warnOfUnusedPassword(JdbcUrl url, String name, List<String> names) {
         String password = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
@@ -59,6 +66,7 @@ public final class NewDatabases {
                 url.kind() == JdbcUrl.Kind.NODE && name.equals(DatabaseUsers.MAIN) && !names.contains(name);
         if (createsMain
                 && password != null
+                && !isAnonymousWithCertificates(url)
                 && !(user.equals(DatabaseUsers.INITIAL_ADMIN) && password.equals(url.text(UrlSetting.PASSWORD)))) {
             LOG.warn(
                     "{} is ignored: this application creates the database main, so its user '{}' becomes the administrator, with"

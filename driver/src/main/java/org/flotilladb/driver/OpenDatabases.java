@@ -35,6 +35,8 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.factory.ClusterSettings;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.InitialAdministrator;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -522,6 +524,8 @@ final class OpenDatabases {
         if (ConnectionSecurity.isEncrypted(url)) {
             NewDatabases.createMainIfMissing(
                     keySpace, name, ConnectionSecurity.user(url), names, main -> session(main, url, Map.of()));
+        } else if (NewDatabases.isAnonymousWithCertificates(url) && name.equals(DatabaseUsers.MAIN)) {
+            InitialAdministrator.addIfMissing(keySpace, () -> session(open.database, url, Map.of()));
         }
         open.database.keepStatistics();
         // A node follows the schedules itself.

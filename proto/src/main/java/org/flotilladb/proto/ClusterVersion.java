@@ -94,8 +94,11 @@ public final class ClusterVersion {
     /** Timestamps that keep a constant distance from the wall clock. */
     public static final int CLOCK_OFFSET = 8;
 
+    /** Raft terms that rise by a random step. An older release rejects a term that is far ahead of its own. */
+    public static final int RANDOM_TERMS = 9;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 8;
+    public static final int HIGHEST = 9;
 
     private ClusterVersion() {}
 }

@@ -90,6 +90,49 @@ class SecureClusterTest {
     }
 
     @Test
+    void initialPasswordAlsoHoldsAfterLoginByCertificate() throws Exception {
+        for (String first : List.of("client-SA", "localhost")) {
+            String node =
+                    start("after-" + first, ReservedPorts.addresses(1), "first").get(0);
+            String byCertificate = "jdbc:flotilla://" + node + "/main;CERTS=" + certificates.resolve(first);
+            value(byCertificate, "", "", "CREATE TABLE t (id INT)");
+
+            assertRejected(node, "main", "SA", "wrong", "rong user name or password");
+            assertEquals("SA", value(node, "main", "SA", "first", "SELECT CURRENT_USER"));
+            assertEquals("0", value(byCertificate, "", "", "SELECT COUNT(*) FROM t"));
+        }
+    }
+
+    @Test
+    void initialPasswordDoesNotReplaceOneThatTheAdministratorHasSet() throws Exception {
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
+        value(
+                "jdbc:flotilla://" + node + "/main;CERTS=" + certificates.resolve("client-SA"),
+                "",
+                "",
+                "ALTER USER SA SET PASSWORD 'own'");
+
+        assertRejected(node, "main", "SA", "first", "rong user name or password");
+        assertEquals("SA", value(node, "main", "SA", "own", "SELECT CURRENT_USER"));
+    }
+
+    @Test
+    void applicationWithoutUserLeavesTheClusterAnAdministrator() throws Exception {
+        String node = ReservedPorts.addresses(1).get(0);
+        FlotillaDataSource application = new FlotillaDataSource();
+        application.setUrl("jdbc:flotilla:node:" + folder.resolve("app") + ";LISTEN=" + node + ";CERTS="
+                + certificates.resolve("localhost"));
+        try (application;
+                Connection first = application.getConnection()) {
+            assertEquals("", first.getMetaData().getUserName());
+
+            String byCertificate = "jdbc:flotilla://" + node + "/main;CERTS=" + certificates.resolve("client-SA");
+            assertEquals("SA", value(byCertificate, "", "", "CREATE USER app PASSWORD 'x'; SELECT CURRENT_USER"));
+            assertRejected(node, "main", "SA", "guess", "rong user name or password");
+        }
+    }
+
+    @Test
     void usersAreKnownAndForgottenOnAllNodes() throws Exception {
         List<String> three = start3();
         value(three.get(0), "main", "SA", "first", "CREATE USER app PASSWORD 'secret'");

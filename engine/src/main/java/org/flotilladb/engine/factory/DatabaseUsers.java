@@ -47,6 +47,11 @@ public final class DatabaseUsers {
             return stored.isAdmin();
         }
 
+        /** Whether a certificate or an application has created this initial administrator, which has had no password since. */
+        public boolean awaitsPassword() {
+            return stored.awaitsPassword();
+        }
+
         /** Returns how often an earlier user with this name was dropped. */
         public long drops() {
             return users.drops(stored.name());
@@ -136,6 +141,13 @@ public final class DatabaseUsers {
 
     private static KeyTransaction begin(KeySpace keySpace) {
         return keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, LOCK_TIMEOUT_MS));
+    }
+
+    /** Whether the only administrator is the user without a name, who cannot log in at a node. */
+    boolean lacksNamedAdministrator() {
+        return !isEmpty()
+                && users.byName().values().stream()
+                        .noneMatch(user -> user.isAdmin() && !user.name().isEmpty());
     }
 
     /** Returns the user, or null. The accounts of administrators of the cluster have their credentials in {@link #MAIN} only. */

@@ -17,8 +17,8 @@ import org.flotilladb.raft.Snapshot;
  * lost acknowledged entries, and this must stop it.
  */
 final class MessageValidator {
-    /** Terms increase one by one, so the terms of two peers never differ by this much. */
-    private static final long MAX_TERMS_APART = 1L << 32;
+    /** An election adds at most 2^20, so the terms of two peers never differ by this much. */
+    private static final long MAX_TERMS_APART = 1L << 52;
 
     private static final long MAX_ENTRIES_APART = 1L << 40;
     /** The maximum election timeout in a vote promise. */

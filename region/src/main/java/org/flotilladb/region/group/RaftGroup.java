@@ -168,6 +168,7 @@ public final class RaftGroup {
                 .asyncStorageWrites(true)
                 .restAfterTicks(settings.rest().afterTicks())
                 .restWithout(machine::outOfReach)
+                .randomTerms(machine::allowsRandomTerms)
                 .seed(seed)
                 .build();
         long nowNs = leases.nowNs();

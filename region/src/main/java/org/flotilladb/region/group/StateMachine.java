@@ -56,6 +56,11 @@ public interface StateMachine {
         return false;
     }
 
+    /** Whether all peers know that terms may rise by a random step. */
+    default boolean allowsRandomTerms() {
+        return false;
+    }
+
     /** Called after all applied changes have become visible to new storage snapshots. Responses may be sent now. */
     void applied();
 

@@ -23,20 +23,23 @@ public final class ClusterBootstrap {
 
     /**
      * @param nodeAddresses the sorted addresses of the initial members
-     * @param highestVersion the highest cluster version that this node supports
+     * @param version the highest cluster version that all of them are known to support
      */
-    static PlacementEntry entry(List<String> nodeAddresses, int highestVersion, RandomSource random) {
+    static PlacementEntry entry(List<String> nodeAddresses, int version, RandomSource random) {
         return PlacementEntry.newBuilder()
                 .setInit(init(nodeAddresses, random))
-                // Other initial members may run an older release.
-                .setClusterVersion(nodeAddresses.size() == 1 ? highestVersion : ClusterVersion.INITIAL)
+                .setClusterVersion(version)
                 .build();
     }
 
-    /** The initial state of a cluster whose founders have found each other by discovery. */
-    public static ClusterInit of(List<ClusterApplicant> founders, RandomSource random) {
+    /** The initial state of a cluster whose founders have found each other by discovery.
+     *
+     * @param version the highest one that all applicants know; 0 if one of them does not tell
+     */
+    public static ClusterInit of(List<ClusterApplicant> founders, int version, RandomSource random) {
         return init(founders.stream().map(ClusterApplicant::getAddress).toList(), random)
                 .addAllFounders(founders)
+                .setFirstVersion(version)
                 .build();
     }
 
@@ -46,9 +49,16 @@ public final class ClusterBootstrap {
                 .apply(
                         PlacementEntry.newBuilder()
                                 .setInit(init)
-                                .setClusterVersion(ClusterVersion.DISCOVERY)
+                                .setClusterVersion(Math.max(init.getFirstVersion(), ClusterVersion.DISCOVERY))
                                 .build(),
                         batch);
+    }
+
+    /** Replaces the initial state in the stored state of the Placement Driver, if this Store has a member of it. */
+    public static void replace(ClusterInit init, KvReader stored, KvBatch batch) {
+        if (PlacementGroup.initIn(stored) != null) {
+            PlacementState.restoreInit(init, batch);
+        }
     }
 
     private static ClusterInit.Builder init(List<String> nodeAddresses, RandomSource random) {

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -10,6 +11,7 @@ import org.flotilladb.proto.AllocateIdsResponse;
 import org.flotilladb.proto.AnnounceResponse;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
@@ -80,6 +82,9 @@ public final class PlacementGroup implements StateMachine {
     private final LockRevocations revocations;
     private final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
     private final List<Runnable> responses = new ArrayList<>();
+    /** The highest cluster versions of the other initial members, by their positions. */
+    private final TreeMap<Integer, Integer> founderVersions = new TreeMap<>();
+
     private RaftGroup group;
 
     private long ledTerm;
@@ -390,7 +395,7 @@ public final class PlacementGroup implements StateMachine {
             if (state.init() == null && !initProposed) {
                 initProposed = true;
                 propose(
-                        ClusterBootstrap.entry(nodeAddresses, highestVersion, random),
+                        ClusterBootstrap.entry(nodeAddresses, versionOfFounders(), random),
                         () -> {},
                         error -> initProposed = false);
             }
@@ -398,6 +403,25 @@ public final class PlacementGroup implements StateMachine {
             leader.tick();
             safePoints.tick();
         }
+    }
+
+    /** Notes what the handshake of another initial member says. All of them connect before the first election. */
+    public void metFounder(int position, int itsHighestVersion) {
+        if (position > 0 && position <= nodeAddresses.size()) {
+            founderVersions.put(position, itsHighestVersion);
+        }
+    }
+
+    /** A founder may die before it reports to the new cluster, which would then lack its features until that one is replaced. */
+    private int versionOfFounders() {
+        return founderVersions.size() < nodeAddresses.size() - 1
+                ? ClusterVersion.INITIAL
+                : founderVersions.values().stream().reduce(highestVersion, Math::min);
+    }
+
+    @Override
+    public boolean allowsRandomTerms() {
+        return state.clusterVersion() >= ClusterVersion.RANDOM_TERMS && !failPoints.hit("terms-repeat");
     }
 
     /** Called with each tick of the Store, on every peer. */

@@ -217,7 +217,7 @@ final class PlacementState {
      */
     static void restore(PlacementSnapshot snapshot, KvBatch batch) {
         delete(batch);
-        batch.put(Family.META, key("init"), snapshot.getInit().toByteArray());
+        restoreInit(snapshot.getInit(), batch);
         batch.put(Family.META, key("bound"), number(snapshot.getTimestampBound()));
         batch.put(Family.META, key("next-id"), number(snapshot.getNextId()));
         batch.put(Family.META, key("catalog-epoch"), number(snapshot.getCatalogEpoch()));
@@ -229,6 +229,10 @@ final class PlacementState {
         batch.put(Family.META, key("closed-safe-point"), number(snapshot.getClosedSafePoint()));
         batch.put(Family.META, key("cluster-version"), number(snapshot.getClusterVersion()));
         StoreRegistry.restore(snapshot.getStoresList(), snapshot.getStoresVersion(), batch);
+    }
+
+    static void restoreInit(ClusterInit init, KvBatch batch) {
+        batch.put(Family.META, key("init"), init.toByteArray());
     }
 
     /** Deletes the state of the group from the data store. */

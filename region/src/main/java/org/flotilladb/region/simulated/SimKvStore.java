@@ -109,13 +109,28 @@ public final class SimKvStore implements KvStore {
         crashAtIngest = -1;
         crashing = null;
 
-        live = memory.get();
-        for (Family family : Family.values()) {
-            KvBatch copy = live.batch();
-            durable.forEach(family, new byte[0], null, cursor -> copy.put(family, cursor.key(), cursor.value()));
-            live.write(copy);
-        }
+        live = copyOf(durable);
         damaged.retain(live);
+    }
+
+    private KvStore copyOf(KvStore rows) {
+        KvStore copy = memory.get();
+        for (Family family : Family.values()) {
+            KvBatch batch = copy.batch();
+            rows.forEach(family, new byte[0], null, cursor -> batch.put(family, cursor.key(), cursor.value()));
+            copy.write(batch);
+        }
+        return copy;
+    }
+
+    /** A snapshot of the disk, with all written batches and all finished collections. */
+    public SimKvStore copy() {
+        SimKvStore copy = new SimKvStore(memory, faults);
+        copy.durable = copyOf(live);
+        copy.live = copyOf(live);
+        copy.collections.putAll(collections);
+        copy.collections.values().removeIf(rows -> !rows.finished);
+        return copy;
     }
 
     @Override

@@ -49,12 +49,13 @@ public final class SimLogStore implements LogStore {
     };
 
     private final FaultCounts faults;
-    private final MemoryLogStore durable = new MemoryLogStore();
+    private MemoryLogStore durable = new MemoryLogStore();
     private MemoryLogStore live = new MemoryLogStore();
     private final List<Batch> unsynced = new ArrayList<>();
     private Observer observer = NO_OBSERVER;
     private @Nullable DiskDefect defect;
     private long syncs;
+    private long durableChanges;
     private int crashAtWrite = -1;
     private @Nullable SimNode crashing;
     private int failAtWrite = -1;
@@ -101,8 +102,23 @@ public final class SimLogStore implements LogStore {
         failAtWrite = -1;
     }
 
+    /** A snapshot of the disk, which has the synced batches. */
+    public SimLogStore copy() {
+        SimLogStore copy = new SimLogStore(faults);
+        copy.durable = durable.copy();
+        copy.live = durable.copy();
+        copy.durableChanges = durableChanges;
+        return copy;
+    }
+
+    @Override
+    public long durablePosition() {
+        return durableChanges + 1;
+    }
+
     private void makeDurable(Batch batch) {
         batch.apply(durable, NO_OBSERVER);
+        durableChanges += batch.changes.size();
         for (Change change : batch.changes) {
             if (change instanceof Appended appended) {
                 observer.durable(appended.groupId, appended.entries);

@@ -75,10 +75,10 @@ final class InboundMessages {
     }
 
     private void handle(RaftBatch batch, String senderAddress) {
+        if (!setBacks.accepts(batch)) {
+            return;
+        }
         if (cluster.isOther(batch.getFromStore())) {
-            if (!setBacks.accepts(batch)) {
-                return;
-            }
             regions.hibernation().heard(batch.getFromStore(), batch.getLife());
             regions.disk().heard(batch.getFromStore(), batch.getDiskFull());
             cluster.updateAddress(batch.getFromStore(), senderAddress);

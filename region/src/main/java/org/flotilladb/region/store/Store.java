@@ -201,7 +201,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 settings.failPoints());
         watch = new RegionMaintenance(
                 settings, clock, regions, work, safePoints, counters, cluster, cluster::executeInstructions);
-        setBacks = new SetBackDetector(logs, data, cluster, this::groupRecords, life);
+        setBacks = new SetBackDetector(resources, cluster, this::groupRecords, life);
         space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
@@ -476,6 +476,16 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     /** Records the address that a connecting Store has named. An empty address is ignored. */
     public void met(long otherStoreId, String address) {
         loop.submit(() -> cluster.updateAddress(otherStoreId, address));
+    }
+
+    /** Records the highest cluster version of the initial member at a position, from 1. */
+    public void metFounder(int position, int highestVersion) {
+        loop.submit(() -> {
+            PlacementGroup group = placement.group();
+            if (group != null && position != settings.nodeId()) {
+                group.metFounder(position, highestVersion);
+            }
+        });
     }
 
     /**

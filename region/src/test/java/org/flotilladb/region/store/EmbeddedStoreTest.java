@@ -519,7 +519,7 @@ class EmbeddedStoreTest {
 
     @ParameterizedTest
     @CsvSource({
-        // The differences to the correct Region, peer, term and range version.
+        // The differences to the correct Region, peer, term and range version. A lower term stands for an unknown one.
         "0, 0, 0, 0, ANSWER",
         "1, 0, 0, 0, REGION_NOT_FOUND",
         "0, 1, 0, 0, PEER_MISMATCH",
@@ -536,12 +536,12 @@ class EmbeddedStoreTest {
             Region region =
                     db.client.regions(new byte[0], new byte[0]).join().get(0).region();
             long term = db.store.peers().get(1).term();
-            assertEquals(1, term, "the term below is 0, an unknown term");
+
             RegionRequest request = RegionRequest.newBuilder()
                     .setContext(Context.newBuilder()
                             .setRegionId(region.getId() + regionOff)
                             .setPeerId(region.getPeers(0).getId() + peerOff)
-                            .setTerm(term + termOff)
+                            .setTerm(termOff < 0 ? 0 : term + termOff)
                             .setEpoch(region.getEpoch().toBuilder()
                                     .setRangeVersion(region.getEpoch().getRangeVersion() + versionOff)))
                     .setPrewrite(PrewriteRequest.newBuilder()

@@ -350,6 +350,10 @@ class RegionPeerTest {
 
     /** A Store with one peer. */
     private final class OneRegion implements PeerHost, ClusterDirectory {
+        @Override
+        public int clusterVersion() {
+            return 0;
+        }
 
         @Override
         public void wroteWithoutLog(long regionId) {

@@ -24,6 +24,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.join.CopyIdentity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.server.node.session.SessionLimits;
@@ -144,6 +145,7 @@ final class ApplicationNode implements EmbeddedNode {
 
     @Override
     public void expectRestore(String database, RestoreSource source) {
+        CopyIdentity.note(node.storage.directory, database, source);
         node.backups().expectRestore(database, source);
     }
 

@@ -8,9 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterApplicant;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
@@ -21,6 +23,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
+import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.store.cluster.ClusterDiscovery;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.server.node.access.NodeSecurity;
@@ -46,13 +49,23 @@ final class NodeLobby implements AutoCloseable {
     private final Consumer<String> notice;
     private final NettyTransport transport;
     private final ClusterDiscovery discovery;
+    private final DataDirectory directory;
+    /** Tells this start from that of a copy of the directory. */
+    final long startId = SeededRandom.fromSystem().nextLong() | 1;
+
     private final long beganNs = System.nanoTime();
     private long nextNoticeMs = FIRST_NOTICE_MS;
     private volatile NettyServer server;
 
     /** @param notice receives a message every few seconds while the node waits */
-    NodeLobby(DiscoverySettings settings, NettyThreads threads, NodeSecurity security, Consumer<String> notice) {
+    NodeLobby(
+            DiscoverySettings settings,
+            DataDirectory directory,
+            NettyThreads threads,
+            NodeSecurity security,
+            Consumer<String> notice) {
         this.settings = settings;
+        this.directory = directory;
         this.threads = threads;
         this.security = security;
         this.notice = notice;
@@ -77,7 +90,8 @@ final class NodeLobby implements AutoCloseable {
             InetSocketAddress socket = ListenAddress.socket("--listen", own.listen());
             security.check(own.listen(), socket.getAddress(), own.advertise());
             try {
-                server = NettyServer.bind(threads, socket, new Greetings(), security.server(authenticator), discovery);
+                server = NettyServer.bind(
+                        threads, socket, new Greetings(), security.server(authenticator), new Requests());
                 return own;
             } catch (IOException e) {
                 errors.add(own.listen() + " (" + e.getMessage() + ")");
@@ -92,13 +106,15 @@ final class NodeLobby implements AutoCloseable {
      * Makes the empty data store that of a Store: of a founder of a new cluster, or of a Store that has joined one.
      *
      * @param request the address, the labels and the durable token of this node
+     * @param check receives the members of a cluster before this node joins it, and may throw
      */
-    KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler) {
+    KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler, Consumer<List<String>> check) {
         while (true) {
             ClusterDiscovery.Found found = search(request);
             if (found.storeId() != 0) {
                 return ClusterRecord.found(data, found.init(), found.storeId());
             }
+            check.accept(found.members());
             JoinRequest join = request.toBuilder()
                     .setClusterId(found.init().getClusterId())
                     .setDiscovered(found.clusterVersion() >= ClusterVersion.DISCOVERY)
@@ -175,6 +191,28 @@ final class NodeLobby implements AutoCloseable {
         transport.close();
         if (server != null) {
             server.close();
+        }
+    }
+
+    /** The status names the Store of the directory, so that a copy which starts at the same moment finds it. */
+    private final class Requests implements MessageHandler {
+        @Override
+        public void onMessage(Envelope message) {
+            discovery.onMessage(message);
+        }
+
+        @Override
+        public void onRequest(Envelope request, Responder responder) {
+            discovery.onRequest(request, response -> {
+                Envelope.Builder named = response.toBuilder();
+                if (response.hasStatusResponse()) {
+                    named.getStatusResponseBuilder()
+                            .setStartingStoreId(directory.storeId())
+                            .setClusterId(directory.clusterId())
+                            .setStartId(startId);
+                }
+                responder.respond(named.build());
+            });
         }
     }
 

@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.ClusterJoin;
 import org.flotilladb.server.node.join.CopyCheck;
+import org.flotilladb.server.node.join.CopyIdentity;
 import org.flotilladb.server.node.join.JoinToken;
 import org.flotilladb.server.node.join.ListenAddress;
 import org.flotilladb.server.node.join.NodeStartException;
@@ -98,8 +99,12 @@ final class NodeMembership {
     Position enter(KvStore data, ThreadScheduler scheduler) throws IOException {
         if (directory.storeId() != 0) {
             ClusterRecord.adopt(data, directory.storeId());
+        }
+        separateCopy(data);
+        if (directory.storeId() != 0) {
+            ClusterRecord.follow(data, directory.clusterId());
         } else if (ClusterRecord.read(data) == null && lobby != null) {
-            StoreIdentity.keep(directory, lobby.enter(data, joinRequest().build(), scheduler));
+            StoreIdentity.keep(directory, lobby.enter(data, joinRequest().build(), scheduler, this::rejectOriginal));
         } else if (ClusterRecord.read(data) == null) {
             join(scheduler, data);
         }
@@ -121,6 +126,25 @@ final class NodeMembership {
                 isOnlyInitialMember(known) ? 1 : 0,
                 true,
                 hash(known.getInit().getNodeAddressesList()));
+    }
+
+    private void separateCopy(KvStore data) {
+        boolean isNewCopy = CopyIdentity.isNewCopy(directory, options.restores());
+        List<String> named = seeds(options.advertise(), isNewCopy ? namedNodes() : List.of());
+        if (isNewCopy && directory.copies().isEmpty() && CopyIdentity.namesMember(ClusterRecord.read(data), named)) {
+            rejectOriginal(named.subList(1, named.size()));
+        }
+        if (CopyIdentity.atStart(directory, options.restores(), ClusterRecord.read(data), named)) {
+            notice.accept(
+                    "This directory now belongs to a copy of its cluster, and cannot return to the original. The copy"
+                            + " serves when most of its directories have been started in the same way.");
+        }
+    }
+
+    private void rejectOriginal(List<String> nodes) {
+        try (NettyTransport transport = connectAsClient()) {
+            CopyIdentity.rejectOriginal(transport, nodes, options.restores());
+        }
     }
 
     private NettyTransport connectAsClient() {
@@ -158,7 +182,7 @@ final class NodeMembership {
 
     /** An ephemeral directory may outlive its process nevertheless, such as the volume of a pod whose container restarts. */
     void clearIfRemoved() {
-        if (!startsOver() || directory.storeId() == 0) {
+        if (!startsOver() || directory.storeId() == 0 || CopyIdentity.isNewCopy(directory, options.restores())) {
             return;
         }
         try (NettyTransport transport = connectAsClient()) {
@@ -214,6 +238,7 @@ final class NodeMembership {
             if (!isNew && !ClusterJoin.findsCluster(transport, others)) {
                 return;
             }
+            rejectOriginal(others);
             JoinRequest request = isNew
                     ? joinRequest().build()
                     : joinRequest()
@@ -237,7 +262,13 @@ final class NodeMembership {
 
     private void rejectCopy(KnownCluster known) {
         CopyCheck.check(
-                this::connectAsClient, known, options.advertise(), namedNodes(), options.joinTimeoutMs(), notice);
+                this::connectAsClient,
+                known,
+                options.advertise(),
+                lobby == null ? 0 : lobby.startId,
+                namedNodes(),
+                options.joinTimeoutMs(),
+                notice);
     }
 
     static InetSocketAddress address(NodeOptions options) {

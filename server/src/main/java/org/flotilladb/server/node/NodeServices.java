@@ -124,7 +124,9 @@ final class NodeServices {
                 new SecurityMonitor(scheduler, new SystemClock(), security::warning, message -> LOG.warn("{}", message))
                         .start());
         healing = parts.keep(new CorruptionRestart(scheduler, store::hasDamage, storage.directory.dataPath(), fatal));
-        if (options.discovery().isOn()) {
+        if (options.discovery().isOn()
+                || !options.join().isEmpty()
+                || !options.peers().isEmpty()) {
             parts.keep(new DiscoveryMonitor(this::strangers, missing));
         }
         departure = new NodeDeparture(store, missing, options.ephemeral(), backups.last());
@@ -173,10 +175,16 @@ final class NodeServices {
                 parts.scheduler("flotilla-login", 1));
     }
 
-    /** The addresses of the discovery at which this node knows no Store. */
+    /** The named addresses at which this node knows no Store. A node that is alone would otherwise never meet its copies. */
     private Collection<String> strangers() {
-        Set<String> listed = new TreeSet<>(node.options().discovery().resolve());
-        listed.removeAll(node.nodes());
+        NodeOptions options = node.options();
+        List<String> members = node.nodes();
+        Set<String> listed = new TreeSet<>(options.discovery().resolve());
+        if (members.size() == 1 && node.hasCluster()) {
+            listed.addAll(options.join());
+            listed.addAll(options.peers());
+        }
+        listed.removeAll(members);
         return listed;
     }
 
@@ -200,6 +208,7 @@ final class NodeServices {
         backups.describe(status);
         return status.addAllOtherNodes(majority.last().asked())
                 .addAllMissingNodes(majority.last().missing())
+                .setClusterId(storage.directory.clusterId())
                 .setWaitsFor(founding.waitsFor())
                 .setOnlyCopy(onlyCopy.warning())
                 .setSecurityWarning(

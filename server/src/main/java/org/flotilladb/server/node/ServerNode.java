@@ -105,7 +105,7 @@ public final class ServerNode implements AutoCloseable {
             parts.keep(this::clearIfLeft);
             NettyThreads threads = parts.network("flotilla-net", limits.networkThreads());
             NodeLobby lobby = wanted.discovery().isOn()
-                    ? parts.keep(new NodeLobby(wanted.discovery(), threads, security, notice))
+                    ? parts.keep(new NodeLobby(wanted.discovery(), directory, threads, security, notice))
                     : null;
             options = lobby == null ? wanted : withOwnAddress(wanted, lobby);
             membership = new NodeMembership(options, directory, threads, security, lobby, notice);
@@ -129,11 +129,10 @@ public final class ServerNode implements AutoCloseable {
             store = storage.openStore(
                     settings.withSplits(options.splits()), threads, transport, this::clusterKnown, fatal);
             policy.serves(store);
+            services = new NodeServices(this, fatal, notice);
             if (lobby != null) {
                 lobby.close();
             }
-
-            services = new NodeServices(this, fatal, notice);
             services.start(threads, membership.address(), probes);
             if (console != null) {
                 // Kept again, so that its connections close while the node still serves them.

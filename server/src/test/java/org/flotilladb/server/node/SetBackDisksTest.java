@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import static org.flotilladb.server.node.JoiningNodesTest.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.region.runtime.StorageException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -86,8 +88,8 @@ class SetBackDisksTest {
         for (int attempt = 0; attempt < 2; attempt++) {
             start(2, "n2");
             String why = fatal.take();
-            // If only the leader has spoken in time, Raft's own check stops the node.
-            assertTrue(why.matches("(?s).*has committed entries that (the cluster|its leader) lacks.*"), why);
+
+            assertTrue(why.contains("committed entries that the cluster lacks"), why);
             assertFalse(nodes.get(2).needsRestart());
             nodes.remove(2).close();
         }
@@ -101,11 +103,44 @@ class SetBackDisksTest {
     }
 
     @Test
-    @Tag("slow")
-    void minorityThatWasSetBackCatchesUp() throws Exception {
+    @Tag("heavy")
+    void recoveryRejectsDirectoriesOfTwoHistoriesAndKeepsEither() throws Exception {
         start(0, "snapshot0");
+        start(1, "snapshot1");
+        run("INSERT INTO t VALUES (100)");
+        stopAll();
+
+        try (DirectoryRecovery both =
+                new DirectoryRecovery(List.of(folder.resolve("snapshot0"), folder.resolve("n2")))) {
+            String why = assertThrows(StorageException.class, both::check).getMessage();
+            assertTrue(why.contains("different histories"), why);
+        }
+        try (DirectoryRecovery first = new DirectoryRecovery(List.of(folder.resolve("n1"), folder.resolve("n2")))) {
+            first.recover();
+        }
+
+        start(1, "n1");
         start(2, "n2");
         assertEquals("3", run("SELECT SUM(id) FROM t"));
+        assertEquals(List.of(), List.copyOf(fatal));
+    }
+
+    @Test
+    @Tag("slow")
+    void minorityThatWasSetBackStopsAndIsReplaced() throws Exception {
+        start(0, "snapshot0");
+        start(1, "n1");
+        start(2, "n2");
+        String why = fatal.take();
+        assertTrue(why.contains("the disk of this Store was set back") && why.contains("--replace-lost"), why);
+        nodes.remove(0).close();
+        assertEquals("3", run("SELECT SUM(id) FROM t"));
+
+        NodeOptions empty =
+                NodeOptions.of(folder.resolve("empty"), three.get(0)).withTiming(NodeTiming.FAST);
+        nodes.put(0, ServerNode.start(empty.withPeers(three).withLostReplaced(true), fatal::add, notice -> {}));
+
+        assertTrue(nodes.get(0).hasCluster());
         assertEquals(List.of(), List.copyOf(fatal));
     }
 }

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.h2.engine.Constants;
 import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
 import org.h2.util.MathUtils;
@@ -23,6 +24,9 @@ public record StoredUser(String name, byte[] salt, byte[] hash, boolean isAdmin)
 
     /** The beginning of a salt that marks an account of an administrator of the cluster. H2's own salts have 8 bytes. */
     private static final String CLUSTER_MARK = "cluster:";
+
+    /** The same for the initial administrator, if it was created without a password. */
+    private static final String UNSET_MARK = "not set:";
 
     /** Returns the user that a row of the catalog defines, or null. */
     public static StoredUser of(CatalogRow row) {
@@ -52,14 +56,36 @@ public record StoredUser(String name, byte[] salt, byte[] hash, boolean isAdmin)
      * it survives a backup and ends when the account receives a password of its own.
      */
     public boolean isOfCluster() {
-        return salt.length > CLUSTER_MARK.length()
-                && new String(salt, StandardCharsets.ISO_8859_1).startsWith(CLUSTER_MARK);
+        return hasMark(CLUSTER_MARK);
+    }
+
+    /** Whether the initial password of the nodes may still become the password of this user. */
+    public boolean awaitsPassword() {
+        return hasMark(UNSET_MARK);
+    }
+
+    private boolean hasMark(String mark) {
+        return salt.length > mark.length() && new String(salt, StandardCharsets.ISO_8859_1).startsWith(mark);
     }
 
     /** Returns the clause {@code SALT ... HASH ...} for an account that {@link #isOfCluster}. */
     public static String clusterPassword(byte[] passwordHash) {
-        byte[] salt = MathUtils.secureRandomBytes(2 * CLUSTER_MARK.length());
-        System.arraycopy(CLUSTER_MARK.getBytes(StandardCharsets.ISO_8859_1), 0, salt, 0, CLUSTER_MARK.length());
+        return markedPassword(CLUSTER_MARK, passwordHash);
+    }
+
+    /** The same for an account that {@link #awaitsPassword}. No password fits it. */
+    public static String unsetPassword() {
+        return markedPassword(UNSET_MARK, MathUtils.secureRandomBytes(4 * UNSET_MARK.length()));
+    }
+
+    /** The same for an ordinary account. */
+    public static String saltedPassword(byte[] passwordHash) {
+        return markedPassword("", passwordHash);
+    }
+
+    private static String markedPassword(String mark, byte[] passwordHash) {
+        byte[] salt = MathUtils.secureRandomBytes(mark.length() + Constants.SALT_LEN);
+        System.arraycopy(mark.getBytes(StandardCharsets.ISO_8859_1), 0, salt, 0, mark.length());
         return "SALT '" + StringUtils.convertBytesToHex(salt) + "' HASH '"
                 + StringUtils.convertBytesToHex(SHA256.getHashWithSalt(passwordHash, salt)) + "'";
     }

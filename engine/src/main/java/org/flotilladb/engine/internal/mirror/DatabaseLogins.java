@@ -169,13 +169,21 @@ final class DatabaseLogins {
 
     /** H2 creates the user when it opens the first mirror. Another process may be faster. */
     private void createFirstUser(String name, byte[] hash) throws SQLException {
-        String first = StringUtils.convertBytesToHex(hash == null ? randomHash() : hash);
+        byte[] firstHash = hash == null ? randomHash() : hash;
+        String first = StringUtils.convertBytesToHex(firstHash);
         try {
             database.mirror(new SessionUser(name, name, 0, first), null);
         } catch (SQLException e) {
             if (SqlErrorConverter.kind(e) != FailureKind.CLOSED
                     || read().byName().isEmpty()) {
                 throw e;
+            }
+        }
+        if (hash == null && name.equals(INITIAL_ADMIN) && database.name().equals(DatabaseDirectory.MAIN)) {
+            CatalogUsers users = read();
+            StoredUser created = users.byName().get(name);
+            if (created != null && created.hasPassword(firstHash)) {
+                run(admitted(name, name, users), "ALTER USER " + INITIAL_ADMIN + " SET " + StoredUser.unsetPassword());
             }
         }
     }

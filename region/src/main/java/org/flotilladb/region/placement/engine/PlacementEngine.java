@@ -100,7 +100,7 @@ public final class PlacementEngine {
     public void lead(long term, long nowNs) {
         cluster.at(nowNs);
         awakeNs = nowNs;
-        operators.restart(term << ID_BITS_PER_TERM);
+        operators.restart((term & Integer.MAX_VALUE) << ID_BITS_PER_TERM);
         cluster.stores().forEach(store -> store.restart(nowNs));
         readDemand.restart();
         home.restart();

@@ -3,6 +3,8 @@ package org.flotilladb.region.storage.rocksdb;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -10,8 +12,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.base.LocalFiles;
 import org.flotilladb.region.runtime.StorageException;
@@ -69,6 +73,9 @@ public final class DataDirectory implements AutoCloseable {
     private volatile long clusterId;
 
     private volatile long storeId;
+
+    /** The databases that have been started as copies in this directory. Null if an earlier release has written the identity. */
+    private Set<String> copies = Set.of();
 
     private DataDirectory(Path path, Path nativePath) {
         this.path = path;
@@ -206,6 +213,13 @@ public final class DataDirectory implements AutoCloseable {
             }
             clusterId = Long.parseUnsignedLong(properties.getProperty("cluster", ""), 16);
             storeId = Long.parseUnsignedLong(properties.getProperty("store", ""), 16);
+            String names = properties.getProperty("copies");
+            copies = names == null
+                    ? null
+                    : Stream.of(names.split(","))
+                            .filter(name -> !name.isEmpty())
+                            .map(name -> URLDecoder.decode(name, StandardCharsets.UTF_8))
+                            .collect(Collectors.toUnmodifiableSet());
         } catch (IOException | IllegalArgumentException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
@@ -300,7 +314,22 @@ public final class DataDirectory implements AutoCloseable {
         writeIdentity(newClusterId, storeId);
     }
 
-    /** Writes the identity. Only the recovery of the cluster can change it later. Durable on return. */
+    /** The databases that have been started as copies in this directory. Empty if an earlier release has not recorded them. */
+    public synchronized Optional<Set<String>> copies() {
+        return Optional.ofNullable(copies);
+    }
+
+    /** Records the copies together with the id of their cluster. Durable on return, or with the identity if there is none yet. */
+    public synchronized void setCopies(Set<String> names, long newClusterId) {
+        if (!names.equals(copies)) {
+            copies = Set.copyOf(names);
+            if (storeId != 0) {
+                writeIdentity(newClusterId, storeId);
+            }
+        }
+    }
+
+    /** Writes the identity. Only a recovery or a copy of the cluster changes it later. Durable on return. */
     public void setIdentity(long newClusterId, long newStoreId) {
         if (storeId != 0) {
             if (storeId != newStoreId || clusterId != newClusterId) {
@@ -316,9 +345,15 @@ public final class DataDirectory implements AutoCloseable {
         writeIdentity(newClusterId, newStoreId);
     }
 
-    private void writeIdentity(long newClusterId, long newStoreId) {
+    private synchronized void writeIdentity(long newClusterId, long newStoreId) {
         String text = "format=" + FORMAT + "\ncluster=" + Long.toHexString(newClusterId) + "\nstore="
                 + Long.toHexString(newStoreId) + "\n";
+        if (copies != null) {
+            text += copies.stream()
+                    .map(name -> URLEncoder.encode(name, StandardCharsets.UTF_8))
+                    .sorted()
+                    .collect(Collectors.joining(",", "copies=", "\n"));
+        }
         try {
             LocalFiles.replace(path.resolve(IDENTITY), text);
         } catch (IOException e) {

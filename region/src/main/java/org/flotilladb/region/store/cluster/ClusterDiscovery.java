@@ -63,6 +63,7 @@ public final class ClusterDiscovery implements MessageHandler {
         /** The applicants that it has met, by its last response. Empty if the last request has failed. */
         private List<Long> reported = List.of();
 
+        private int highestVersion;
         private long heardNs;
     }
 
@@ -229,7 +230,9 @@ public final class ClusterDiscovery implements MessageHandler {
         if (search.hasApplicant()) {
             undecidedNs.remove(address);
             answered.add(address);
-            meet(search.getApplicant()).reported = search.getMetList();
+            Met other = meet(search.getApplicant());
+            other.reported = search.getMetList();
+            other.highestVersion = info.getClusterVersion();
         } else {
             undecidedNs.put(address, clock.nanoTime());
         }
@@ -283,9 +286,11 @@ public final class ClusterDiscovery implements MessageHandler {
                 || clock.nanoTime() - changedNs < settleNs) {
             return;
         }
+        int version =
+                met.values().stream().mapToInt(other -> other.highestVersion).reduce(ClusterVersion.HIGHEST, Math::min);
         // Each majority of the founders must contain a Store with rows.
         boolean hasThree = all.size() >= FOUNDERS && !isWitness(all.get(1));
-        ClusterInit init = ClusterBootstrap.of(all.subList(0, hasThree ? FOUNDERS : 1), random);
+        ClusterInit init = ClusterBootstrap.of(all.subList(0, hasThree ? FOUNDERS : 1), version, random);
         end(new Found(init, ClusterVersion.DISCOVERY, init.getStoreIds(0), List.of()));
     }
 
@@ -376,6 +381,7 @@ public final class ClusterDiscovery implements MessageHandler {
         if (request.getPlacementRequest().getClusterInfo().hasSearch()) {
             response.getPlacementResponseBuilder()
                     .getClusterInfoBuilder()
+                    .setClusterVersion(ClusterVersion.HIGHEST)
                     .setSearch(answer(
                             request.getPlacementRequest().getClusterInfo().getSearch()));
         } else if (request.hasStatusRequest()) {

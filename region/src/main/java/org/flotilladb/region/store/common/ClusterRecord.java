@@ -21,6 +21,9 @@ import org.flotilladb.region.runtime.StorageException;
 public final class ClusterRecord {
     private static final byte[] KEY = "c/known".getBytes(StandardCharsets.US_ASCII);
 
+    /** Part of the format: all releases must compute the same ids of copies. */
+    private static final long COPY_FACTOR = 0x9e3779b97f4a7c15L;
+
     private ClusterRecord() {}
 
     /** Returns null when the Store belongs to no cluster yet, or when a release without this record wrote the data. */
@@ -70,6 +73,29 @@ public final class ClusterRecord {
                     data,
                     KnownCluster.newBuilder().setInit(init).setStoreId(storeId).build());
         }
+    }
+
+    /** The id of a copy of a cluster. The clones of all its directories compute the same one, so they need no message to agree. */
+    public static long idOfCopy(long clusterId) {
+        return (clusterId * COPY_FACTOR + 1) | 1;
+    }
+
+    /** Makes the data store that of a copy of its cluster, if the copy has this id. Durable on return. */
+    public static void follow(KvStore data, long clusterId) {
+        KnownCluster known = read(data);
+        if (known == null || idOfCopy(known.getInit().getClusterId()) != clusterId) {
+            return;
+        }
+        // The original's id is none of the former ones: its nodes would be told that they are lost, and would stop.
+        ClusterInit init = known.getInit().toBuilder()
+                .setClusterId(clusterId)
+                .clearFormerClusterIds()
+                .build();
+        KvBatch batch = data.batch();
+        ClusterBootstrap.replace(init, data, batch);
+        batch.put(Family.META, KEY, known.toBuilder().setInit(init).build().toByteArray());
+        data.write(batch);
+        data.sync();
     }
 
     /** Not durable before the next sync. */

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.proto.KnownLives;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PlacementInstall;
 import org.flotilladb.proto.PlacementSnapshot;
@@ -27,6 +28,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreHistory;
 import org.flotilladb.region.store.host.PlacementHost;
 import org.flotilladb.region.store.recovery.SurvivingStore.Position;
 
@@ -70,6 +72,7 @@ public final class MajorityRecovery {
     public static List<String> check(List<SurvivingStore> stores) {
         MajorityRecovery recovery = new MajorityRecovery(stores, 0);
         recovery.checkCluster();
+        recovery.checkHistories();
         recovery.checkReplicas();
         return stores.get(0).known().getStoresList().stream()
                 .filter(store -> !recovery.isSurvivor(store.getId()))
@@ -107,6 +110,23 @@ public final class MajorityRecovery {
             if (same != null) {
                 throw SurvivingStore.refused(
                         same.name() + " and " + store.name() + " are copies of one Store: name only one of them");
+            }
+        }
+    }
+
+    /** The newest replicas of directories from two histories would make a state that has never existed. */
+    private void checkHistories() {
+        for (SurvivingStore one : stores) {
+            for (SurvivingStore other : stores) {
+                List<StoreHistory> known = other.histories();
+                for (StoreHistory history : one.histories()) {
+                    if (known.stream()
+                            .anyMatch(each -> each.storeId() == history.storeId() && each.contradicts(history))) {
+                        throw SurvivingStore.refused(one.name() + " and " + other.name()
+                                + " belong to different histories, because a disk was set back and has been used since:"
+                                + " name only the directories of the history that you want to keep");
+                    }
+                }
             }
         }
     }
@@ -281,6 +301,8 @@ public final class MajorityRecovery {
             RaftGroup.deleteApplied(batch, PlacementGroup.GROUP_ID);
             logs.delete(PlacementGroup.GROUP_ID);
         }
+        // A survivor may be older than another one remembers it. The new cluster begins with the disks as they are.
+        StoreHistory.write(KnownLives.getDefaultInstance(), batch);
         store.data().write(batch);
         ClusterRecord.write(store.data(), known(store, state));
         store.data().sync();

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.proto.KnownLives;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
@@ -28,6 +29,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreHistory;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 
@@ -99,6 +101,17 @@ public final class SurvivingStore {
 
     long id() {
         return known.getStoreId();
+    }
+
+    /** The histories on which the data depend: that of this Store, and those that it knows of the others. */
+    List<StoreHistory> histories() {
+        KnownLives lives = StoreHistory.read(data);
+        List<StoreHistory> all = new ArrayList<>();
+        lives.getOthersList().forEach(other -> all.add(StoreHistory.of(other)));
+        if (lives.getOwnCount() > 0) {
+            all.add(new StoreHistory(id(), lives.getOwnList(), logs.durablePosition()).written());
+        }
+        return all;
     }
 
     /** The Regions with a usable replica on this Store. */

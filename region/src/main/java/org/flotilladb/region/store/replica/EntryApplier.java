@@ -98,6 +98,11 @@ final class EntryApplier implements StateMachine {
         return replica.isUnreachable(peerId);
     }
 
+    @Override
+    public boolean allowsRandomTerms() {
+        return replica.allowsRandomTerms() && !store.failPoints().hit("terms-repeat");
+    }
+
     /** An entry that commits a merge waits until the source's peer on this Store has applied its preparation. */
     @Override
     public boolean mayApply(Entry entry) {

@@ -65,7 +65,8 @@ final class StoresOnDisk {
                     StoreSettings.of(i, addresses, GroupSettings.DEFAULT, false).withChecks(checks),
                     node,
                     node,
-                    new SeededRandom(i),
+                    // Each start needs an incarnation of its own.
+                    new SeededRandom(i + nodes * log.durablePosition()),
                     transport,
                     log,
                     data,

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
@@ -16,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.InitialAdministrator;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.AccessRights;
@@ -64,7 +66,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     /**
      * @param keySpace the cluster; called on the given thread
      * @param catalogEpoch the newest one that this node knows; must not block
-     * @param initialPassword the password of the initial administrator before the database main exists; or null
+     * @param initialPassword the password of the initial administrator as long as it has no other; or null
      * @param thread runs the checks, which may block it
      */
     public ClientAuthenticator(
@@ -225,6 +227,16 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
                 return failed("the certificate is for the user " + certificateName + ", not for " + user);
             }
             accounts.addAll(findAccounts());
+            if (!byCertificate && initialPassword != null && accounts.stream().anyMatch(Account::awaitsPassword)) {
+                try {
+                    InitialAdministrator.setPassword(keySpace.get(), initialPassword);
+                } catch (SQLException e) {
+                    return Outcome.unavailable(
+                            "the node cannot store the initial password at the moment: " + e.getMessage());
+                }
+                accounts.clear();
+                accounts.addAll(findAccounts());
+            }
             accounts.removeIf(account -> account.user() == null && !byCertificate && initialPassword == null);
             if (accounts.isEmpty() && !users.hasMain()) {
                 return failed("the cluster has no administrator yet: connect as " + DatabaseUsers.INITIAL_ADMIN

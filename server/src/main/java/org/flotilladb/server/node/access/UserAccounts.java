@@ -26,6 +26,10 @@ final class UserAccounts {
      */
     record Account(DatabaseUsers.@Nullable User user, long home, Grant grant) {
 
+        boolean awaitsPassword() {
+            return user != null && user.awaitsPassword() && grant.level() == Level.CLUSTER;
+        }
+
         long drops() {
             return user == null ? 0 : user.drops();
         }

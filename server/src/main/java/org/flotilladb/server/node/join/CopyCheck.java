@@ -9,17 +9,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.MessageTransport.Reply;
+import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.StoreInfo;
 
 /**
  * Rejects a copy of a data directory whose Store runs elsewhere. Two processes with one identity would vote twice, and one would
- * lack what the other has acknowledged. The process that starts later looks for the earlier one, so the earlier one continues.
+ * lack what the other has acknowledged. A process that starts looks for its twin, so one that already runs continues. Twins that
+ * start together both stop. {@link NodeHandshake} handles those that meet later.
  */
 public final class CopyCheck {
     /** One attempt asks a silent process twice: for the cluster and for its status. */
@@ -30,8 +34,10 @@ public final class CopyCheck {
     private final MessageTransport transport;
     private final KnownCluster known;
     private final String own;
+    private final long startId;
 
-    private CopyCheck(MessageTransport transport, KnownCluster known, String own) {
+    private CopyCheck(MessageTransport transport, KnownCluster known, String own, long startId) {
+        this.startId = startId;
         this.transport = transport;
         this.known = known;
         this.own = own;
@@ -44,6 +50,7 @@ public final class CopyCheck {
      * @param connections opens a transport for each attempt, because a connection without a handshake stays unusable
      * @param known the cluster as the directory records it
      * @param own the address of this node
+     * @param startId what this node answers while it starts, by which it knows itself at another address
      * @param others more nodes that may know the cluster
      * @param waitMs the time that a silent process has to respond
      * @param notice receives a message when the check waits for a silent process
@@ -53,13 +60,14 @@ public final class CopyCheck {
             Supplier<MessageTransport> connections,
             KnownCluster known,
             String own,
+            long startId,
             Collection<String> others,
             long waitMs,
             Consumer<String> notice) {
         for (long leftMs = waitMs; ; leftMs -= ATTEMPT_MS) {
             String silent;
             try (MessageTransport transport = connections.get()) {
-                silent = new CopyCheck(transport, known, own).findSilent(others);
+                silent = new CopyCheck(transport, known, own, startId).findSilent(others);
             }
             if (silent == null) {
                 return;
@@ -87,29 +95,56 @@ public final class CopyCheck {
         if (position >= 0) {
             addressesOfStore.add(known.getInit().getNodeAddresses(position));
         }
-        NodeQuery.askAll(
-                        transport,
-                        ofOtherProcesses(nodes),
-                        NodeQuery.CLUSTER_INFO,
-                        response -> addressesOfStore(
-                                response.getPlacementResponse().getClusterInfo().getStoresList()))
-                .values()
-                .forEach(addressesOfStore::addAll);
-        List<String> late = new ArrayList<>();
-        Map<String, Reply> replies =
-                NodeQuery.replies(transport, ofOtherProcesses(addressesOfStore), MessageTransport.STATUS_REQUEST);
-        replies.forEach((address, reply) -> {
-            long storeId = reply.response().getStatusResponse().getStoreId();
-            if (reply.failure() == null && storeId == known.getStoreId()) {
-                throw new NodeStartException("This data directory is a copy: its Store "
-                        + Long.toHexString(storeId) + " runs at " + address
-                        + ". To add a node, start it with an empty directory and --join or --discover.");
-            }
-            if (reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.TIMED_OUT) {
-                late.add(address);
+        // A twin that starts at the same moment is at an address that no cluster knows yet.
+        Map<String, CompletableFuture<Reply>> statuses =
+                NodeQuery.send(transport, ofOtherProcesses(new TreeSet<>(others)), MessageTransport.STATUS_REQUEST);
+        Map<String, ClusterInfoResponse> clusters = NodeQuery.askAll(
+                transport,
+                ofOtherProcesses(nodes),
+                NodeQuery.CLUSTER_INFO,
+                response -> response.getPlacementResponse().getClusterInfo());
+        // The original of a copy has the same Stores.
+        Set<String> ofOtherClusters = new TreeSet<>();
+        clusters.forEach((address, info) -> {
+            if (isOtherCluster(info.getInit().getClusterId())) {
+                ofOtherClusters.add(address);
+            } else {
+                addressesOfStore.addAll(addressesOfStore(info.getStoresList()));
             }
         });
+        addressesOfStore.removeAll(ofOtherClusters);
+        statuses.keySet().removeAll(ofOtherClusters);
+        NodeQuery.await(statuses).forEach(this::rejectTwin);
+        List<String> late = new ArrayList<>();
+        NodeQuery.replies(transport, ofOtherProcesses(addressesOfStore), MessageTransport.STATUS_REQUEST)
+                .forEach((address, reply) -> {
+                    rejectTwin(address, reply);
+                    if (reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.TIMED_OUT) {
+                        late.add(address);
+                    }
+                });
         return late.stream().filter(CopyCheck::acceptsConnections).findFirst().orElse(null);
+    }
+
+    private void rejectTwin(String address, Reply reply) {
+        if (reply.failure() != null) {
+            return;
+        }
+        NodeStatusResponse status = reply.response().getStatusResponse();
+        boolean hasStore = status.getStoreId() == known.getStoreId()
+                || (status.getStartingStoreId() == known.getStoreId() && status.getStartId() != startId);
+        if (hasStore && !isOtherCluster(status.getClusterId())) {
+            throw new NodeStartException(copyError(known.getStoreId(), address));
+        }
+    }
+
+    private boolean isOtherCluster(long clusterId) {
+        return clusterId != 0 && clusterId != known.getInit().getClusterId();
+    }
+
+    static String copyError(long storeId, String twinAddress) {
+        return "This data directory is a copy: its Store " + Long.toHexString(storeId) + " runs at " + twinAddress
+                + ". To add a node, start it with an empty directory and --join or --discover. An image must contain no data directory.";
     }
 
     /** Distinguishes a stopped process from a host that cannot be reached. */

@@ -11,6 +11,7 @@ import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.region.placement.LostDirectoryError;
+import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.store.Store;
 import org.slf4j.Logger;
@@ -32,6 +33,9 @@ public final class NodeHandshake implements HandshakePolicy {
     private final Set<String> rejections = ConcurrentHashMap.newKeySet();
     /** Nodes with another --peers list that were logged. */
     private final Set<String> otherLists = ConcurrentHashMap.newKeySet();
+
+    private final long startedMs = System.currentTimeMillis();
+    private final long startId = SeededRandom.fromSystem().nextLong() | 1;
 
     private volatile Store store;
     private volatile KnownCluster cluster;
@@ -86,6 +90,8 @@ public final class NodeHandshake implements HandshakePolicy {
                 .setSoftware(DriverVersion.VERSION)
                 .setAddress(address())
                 .setHighestVersion(ClusterVersion.HIGHEST)
+                .setStartedMs(startedMs)
+                .setStartId(startId)
                 .build();
     }
 
@@ -98,6 +104,11 @@ public final class NodeHandshake implements HandshakePolicy {
         long ownCluster = directory.clusterId();
         if (remote.getNodeId() == 0 && remote.getStoreId() == 0) {
             return rejectClient(remote.getClusterId(), ownCluster);
+        }
+        if (isTwin(remote)) {
+            stopIfLater(remote);
+            return "both have Store " + Long.toHexString(remote.getStoreId())
+                    + ", so one data directory is a copy of the other";
         }
         boolean sameList = remote.getPeersHash() == listHash;
         boolean bothKnown = ownCluster != 0 && remote.getClusterId() != 0 && remote.getStoreId() != 0;
@@ -118,6 +129,23 @@ public final class NodeHandshake implements HandshakePolicy {
         }
         String wrongStore = rejectStore(remote, sameList);
         return wrongStore != null ? wrongStore : rejectRelease(remote.getHighestVersion(), store.clusterVersion());
+    }
+
+    /** Whether another process has the identity of this one. A node may also connect to itself, by a second address. */
+    private boolean isTwin(Handshake remote) {
+        return remote.getStoreId() != 0
+                && remote.getStoreId() == directory.storeId()
+                && remote.getClusterId() == directory.clusterId()
+                && remote.getStartId() != startId;
+    }
+
+    /** Both twins compare the same numbers, so exactly one stops, whatever their clocks say. An earlier release sends 0, and continues. */
+    private void stopIfLater(Handshake twin) {
+        if (startedMs > twin.getStartedMs() || (startedMs == twin.getStartedMs() && startId > twin.getStartId())) {
+            fatal.accept(
+                    CopyCheck.copyError(twin.getStoreId(), twin.getAddress())
+                            + " This node has started later, and stops. Its directory keeps what it has committed apart from the other one.");
+        }
     }
 
     private static String list(Handshake remote) {
@@ -145,6 +173,9 @@ public final class NodeHandshake implements HandshakePolicy {
 
     @Override
     public Failure checkCluster(String address, Handshake remote) {
+        if (isTwin(remote)) {
+            stopIfLater(remote);
+        }
         if (remote.getRefusedForGood()) {
             // The node stops with the reason of the other node, which may have recovered the cluster without it.
             return null;
@@ -233,6 +264,9 @@ public final class NodeHandshake implements HandshakePolicy {
     @Override
     public void welcomed(Handshake remote) {
         store.met(storeOf(remote), remote.getAddress());
+        if (remote.getNodeId() != 0 && cluster == null) {
+            store.metFounder(remote.getNodeId(), remote.getHighestVersion());
+        }
     }
 
     /** An empty directory that a cluster rejects stays rejected. Two nodes without a cluster cannot tell which one is wrong. */

@@ -35,8 +35,17 @@ final class NodeQuery {
 
     /** Like {@link #askAll}, with the failures. */
     static Map<String, Reply> replies(MessageTransport transport, Collection<String> addresses, Envelope request) {
+        return await(send(transport, addresses, request));
+    }
+
+    static Map<String, CompletableFuture<Reply>> send(
+            MessageTransport transport, Collection<String> addresses, Envelope request) {
         Map<String, CompletableFuture<Reply>> asked = new TreeMap<>();
         addresses.forEach(address -> asked.put(address, transport.ask(address, request, TIMEOUT_MS)));
+        return asked;
+    }
+
+    static Map<String, Reply> await(Map<String, CompletableFuture<Reply>> asked) {
         Map<String, Reply> replies = new TreeMap<>();
         // A full heap may have lost the timeout of a request.
         Reply lost = new Reply(

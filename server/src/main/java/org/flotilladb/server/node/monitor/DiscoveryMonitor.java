@@ -6,7 +6,7 @@ import org.flotilladb.base.threads.Workers;
 
 /**
  * Connects to the nodes that the name server lists. The handshake tells a member the new address of this node, which no leader can
- * distribute after all addresses have changed. It tells an empty node that there is a cluster.
+ * distribute after all addresses have changed. It tells an empty node that there is a cluster, and reveals a copy of this node.
  */
 public final class DiscoveryMonitor implements AutoCloseable {
     private static final long INTERVAL_NS = 1_000_000_000L;

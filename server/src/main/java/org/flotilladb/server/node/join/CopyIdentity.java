@@ -1,0 +1,104 @@
+package org.flotilladb.server.node.join;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.region.storage.rocksdb.DataDirectory;
+import org.flotilladb.region.store.common.ClusterRecord;
+
+/**
+ * Separates the clone of a directory from its original. The first start with COPY changes the id of its cluster, so that all nodes of the
+ * original reject it. See "Copies" in docs/internals/membership.md. Stateless.
+ */
+public final class CopyIdentity {
+    private CopyIdentity() {}
+
+    /** Whether this start makes a copy of the directory. It must then send no message before {@link #atStart}. */
+    public static boolean isNewCopy(DataDirectory directory, Map<String, RestoreSource> restores) {
+        return directory.storeId() != 0
+                && !directory.copies().orElse(Set.of()).containsAll(copies(directory, restores));
+    }
+
+    /**
+     * Gives the directory of a new copy its identity. Durable on return. {@link ClusterRecord#follow} must then do so in the data.
+     *
+     * @param known the record in the data; null if there is none
+     * @param named the address of this node, and those that its settings name
+     * @return whether the directory has a new identity
+     */
+    public static boolean atStart(
+            DataDirectory directory,
+            Map<String, RestoreSource> restores,
+            KnownCluster known,
+            Collection<String> named) {
+        // An earlier release has not recorded whether it ran a copy. If that copy is upgraded node by node, it must
+        // stay one cluster.
+        boolean separates =
+                isNewCopy(directory, restores) && (directory.copies().isPresent() || !namesMember(known, named));
+        directory.setCopies(
+                copies(directory, restores),
+                separates ? ClusterRecord.idOfCopy(directory.clusterId()) : directory.clusterId());
+        return separates;
+    }
+
+    public static boolean namesMember(KnownCluster known, Collection<String> named) {
+        Set<String> members = new HashSet<>();
+        if (known != null) {
+            members.addAll(known.getInit().getNodeAddressesList());
+            known.getStoresList().forEach(store -> members.add(store.getAddress()));
+        }
+        return !Collections.disjoint(members, named);
+    }
+
+    /**
+     * For a node that has no identity of a copy, before it joins other nodes. A node of the original names the place among those to which it
+     * writes. Takes 2 seconds at most.
+     *
+     * @throws NodeStartException if these nodes run the original of a copy
+     */
+    public static void rejectOriginal(
+            MessageTransport transport, Collection<String> nodes, Map<String, RestoreSource> restores) {
+        List<String> places = restores.values().stream()
+                .filter(source -> source.mode() == RestoreSource.Mode.COPY)
+                .map(RestoreSource::location)
+                .toList();
+        if (places.isEmpty()) {
+            return;
+        }
+        NodeQuery.askAll(transport, nodes, MessageTransport.STATUS_REQUEST, Envelope::getStatusResponse)
+                .forEach((address, status) -> {
+                    if (!Collections.disjoint(status.getBackupPlacesList(), places)) {
+                        throw new NodeStartException(
+                                "This node is started as a copy, but the node at " + address
+                                        + " belongs to the original, which it must not join: give the copy its own --discover or --peers.");
+                    }
+                });
+    }
+
+    /** Notes a further database of a running node, so that a later start with its URL does not take the directory for a clone. */
+    public static void note(DataDirectory directory, String database, RestoreSource source) {
+        synchronized (directory) {
+            directory.setCopies(copies(directory, Map.of(database, source)), directory.clusterId());
+        }
+    }
+
+    /** The recorded copies, changed by these settings. */
+    private static Set<String> copies(DataDirectory directory, Map<String, RestoreSource> restores) {
+        Set<String> names = new HashSet<>(directory.copies().orElse(Set.of()));
+        restores.forEach((database, source) -> {
+            if (source.mode() == RestoreSource.Mode.COPY) {
+                names.add(database);
+            } else {
+                names.remove(database);
+            }
+        });
+        return names;
+    }
+}
