@@ -195,7 +195,7 @@ class DamagedFilesTest {
         // compaction.
         StoresOnDisk life = new StoresOnDisk(directory, 3, CheckSettings.ON_DEMAND);
         Store damaged = life.stores.get(0);
-        while (damaged.failure() == null) {
+        while (damaged.failure() == null && !Thread.currentThread().isInterrupted()) {
             // The Placement Driver periodically writes timestamps, and the compaction runs in its own thread.
             life.run(100);
             LockSupport.parkNanos(MS);

@@ -106,6 +106,8 @@ final class StoresOnDisk {
             }
             ended(transaction.commit()).join();
         }
+        // A follower that applied the last commit only after its restart would have one more file.
+        run(1000);
     }
 
     /** The number of rejected reads. All other reads must be correct. */
