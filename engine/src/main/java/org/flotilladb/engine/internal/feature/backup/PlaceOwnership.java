@@ -9,6 +9,10 @@ import java.util.function.BiFunction;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.Admission.Caller;
+import org.flotilladb.engine.internal.feature.backup.Admission.PendingMark;
+import org.flotilladb.engine.internal.feature.backup.Admission.Standing;
+import org.flotilladb.engine.internal.feature.backup.Admission.Unrecorded;
 import org.flotilladb.engine.internal.feature.backup.DatabaseIdentity.Claim;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.BackupSeries;
@@ -85,23 +89,144 @@ final class PlaceOwnership {
     Lineage require(RunHistory history, boolean isScheduled) throws IOException {
         // After the listing, so that a concurrent backup of this database does not look like that of a twin.
         DatabaseIdentity own = identity();
-        boolean isEmpty = history.backups().newest() == null;
-        boolean hasGrant = BackupPaths.isSame(own.granted(), history.place());
-        boolean isChosen = isEmpty ? !mayWrite(own, history) : hasGrant && !isOfNeighbor(history);
-        if (!isEmpty && (isChosen || mayWrite(own, history))) {
-            own = forkIfBehind(own, history, isScheduled || isChosen);
+        Caller caller = isFrozen ? Caller.FROZEN : isScheduled ? Caller.SCHEDULE : Caller.PERSON;
+        Standing standing = standing(own, history);
+        Comparison files = standing == Standing.STRANGER ? Comparison.NOTHING : compare(own, history);
+        RunMark mark = claimedMark(own, history);
+        Admission admission = Admission.of(standing, files.unrecorded, judge(mark, own.claim(), history), caller);
+
+        if (admission == Admission.REFUSE) {
+            throw refusal(history, "a copy of this database's directory, or a later state of it, has written there");
+        } else if (admission == Admission.FORK) {
+            own = fork(own, history, files);
+            mark = claimedMark(own, history);
+            admission = Admission.of(standing, Unrecorded.FEW, judge(mark, own.claim(), history), caller);
         }
-        if (!isEmpty && BackupPaths.isSame(own.claim().place(), history.place())) {
-            useClaim(own, history, isChosen);
+        if (admission.claims()) {
+            history.add(mark, source.name());
         }
-        if (isChosen || (!mayWrite(own, history) && history.wasHandedTo(own.id()))) {
+        if (admission.takesOver()) {
             history.add(source.mark(Kind.CHOSEN, own.id()), source.name());
             LOG.info("Took over the backups in {} for the database {}", history.place(), source.name());
         }
-        if (hasGrant) {
-            // Otherwise two databases could take the place from one another for ever.
-            change((transaction, now) -> now.withRights(now.claim(), ""));
+        spendRights(own, history, admission.claims());
+        checkIsWriter(own, history, isScheduled);
+        return own.lineage();
+    }
+
+    private Standing standing(DatabaseIdentity own, RunHistory history) throws IOException {
+        boolean isWriter = mayWrite(own, history);
+        boolean isInvited = history.backups().newest() == null
+                ? !isWriter
+                : (BackupPaths.isSame(own.granted(), history.place()) && !isOfNeighbor(history))
+                        || (!isWriter && history.wasHandedTo(own.id()));
+        return isInvited ? Standing.INVITED : isWriter ? Standing.WRITER : Standing.STRANGER;
+    }
+
+    private boolean mayWrite(DatabaseIdentity own, RunHistory history) throws IOException {
+        Set<Long> writers = history.writers();
+        return writers.isEmpty()
+                || writers.contains(own.id())
+                || (own.predatesIdentities()
+                        && writers.equals(Set.of(0L))
+                        && history.backups().newest().header().database().equals(source.name()));
+    }
+
+    /**
+     * @param log null if this run has none
+     * @param agreedTs up to which the place has the history of this directory
+     */
+    private record Comparison(Unrecorded unrecorded, LogState log, long agreedTs) {
+        static final Comparison NOTHING = new Comparison(Unrecorded.FEW, null, 0);
+    }
+
+    private Comparison compare(DatabaseIdentity own, RunHistory history) throws IOException {
+        if (history.backups().newest() == null || !HistoryRule.OLDER_DIRECTORY_FORKS.holds()) {
+            return Comparison.NOTHING;
         }
+        LogState found = transactions.read(reader -> LogState.findRunningOrFormer(reader, source.id()));
+        LogState log = found != null && found.identity() == own.id() ? found : null;
+        List<LogFile> later = log == null ? List.of() : history.log().path(own.id(), log.upToTs(), Long.MAX_VALUE);
+        int shared = LogAppend.countOwn(source, history.place(), later);
+        BackupSeries.Backup backup = history.lastBackup(own.id());
+        boolean isBehind = shared < later.size()
+                || (backup != null
+                        && backup.file().header().lineage().serial()
+                                > own.lineage().serial());
+        return new Comparison(
+                isBehind ? Unrecorded.FOREIGN : shared > MAX_UNRECORDED_FILES ? Unrecorded.MANY : Unrecorded.FEW,
+                log,
+                // Without a log, no stored state is known to be one of this directory.
+                shared > 0 ? later.get(shared - 1).upToTs() : log != null ? log.upToTs() : 1);
+    }
+
+    private static boolean hasClaim(DatabaseIdentity own, RunHistory history) throws IOException {
+        return history.backups().newest() != null
+                && BackupPaths.isSame(own.claim().place(), history.place());
+    }
+
+    /** Null if the run has none for this place. */
+    private RunMark claimedMark(DatabaseIdentity own, RunHistory history) throws IOException {
+        if (!hasClaim(own, history)) {
+            return null;
+        }
+        BackupFile.Header newest = history.backups().newest().header();
+        if (own.claim().mark() != null || newest.id() != own.lineage().originId()) {
+            return own.claim().mark();
+        }
+        long parent = newest.lineage().identity();
+        BackupSeries.Backup origin = history.lastBackup(parent);
+        return origin == null ? null : source.mark(Kind.FOLLOWS, own.id()).from(parent, origin.timestamp());
+    }
+
+    private static PendingMark judge(RunMark mark, Claim claim, RunHistory history) throws IOException {
+        if (mark == null) {
+            return PendingMark.NONE;
+        } else if (claim.replacedRun() == 0) {
+            return history.isNewest(mark.parent(), mark.forkTs()) ? PendingMark.VALID : PendingMark.NONE;
+        }
+        return history.writers().contains(claim.replacedRun()) ? PendingMark.VALID : PendingMark.OF_ABANDONED_RUN;
+    }
+
+    /** Returns the new identity, unless another thread has changed the identity or the log since the comparison. */
+    private DatabaseIdentity fork(DatabaseIdentity own, RunHistory history, Comparison files) {
+        LogState log = files.log;
+        long forkTs = files.agreedTs;
+        return change((transaction, now) -> {
+            LogState state = LogState.find(transaction, source.id());
+            if (now.id() != own.id() || (files.unrecorded == Unrecorded.MANY && !Objects.equals(state, log))) {
+                return now;
+            }
+            DatabaseIdentity twin = now.ofTwin();
+            if (log != null && state != null) {
+                LogState.ofNewRun(twin.id(), log.isEncrypted(), forkTs, log.savedMs(), log.sizeBytes())
+                        .store(transaction, source.id());
+            }
+            RunMark mark = RunMark.of(
+                            Kind.FOLLOWS, twin.id(), forkTs, source.nowMs().getAsLong())
+                    .from(own.id(), forkTs);
+            return twin.withRights(new Claim(history.place().toString(), mark, own.id()), now.granted());
+        });
+    }
+
+    /** A claim and a grant count once. Otherwise two databases could take the place from one another for ever. */
+    private void spendRights(DatabaseIdentity own, RunHistory history, boolean hasClaimed) throws IOException {
+        boolean hasClaim = hasClaim(own, history);
+        boolean hasGrant = BackupPaths.isSame(own.granted(), history.place());
+        if (hasClaim || hasGrant) {
+            change((transaction, now) -> {
+                if (hasClaimed && own.claim().replacedRun() == 0) {
+                    // The copy has become the successor.
+                    transaction.delete(CatalogKeys.schedulesPaused(source.id()));
+                }
+                return now.withRights(
+                        hasClaim && now.claim().equals(own.claim()) ? Claim.NONE : now.claim(),
+                        hasGrant ? "" : now.granted());
+            });
+        }
+    }
+
+    private void checkIsWriter(DatabaseIdentity own, RunHistory history, boolean isScheduled) throws IOException {
         // Another thread may have begun the run since the listing.
         if (!mayWrite(own, history)
                 && !mayWrite(own, new RunHistory(history.place()))
@@ -119,75 +244,6 @@ final class PlaceOwnership {
                 && !history.rivals(own.id()).isEmpty()) {
             throw BackupErrors.refused(history.describeRivalry(own.id()));
         }
-        return own.lineage();
-    }
-
-    private boolean mayWrite(DatabaseIdentity own, RunHistory history) throws IOException {
-        Set<Long> writers = history.writers();
-        return writers.isEmpty()
-                || writers.contains(own.id())
-                || (own.predatesIdentities()
-                        && writers.equals(Set.of(0L))
-                        && history.backups().newest().header().database().equals(source.name()));
-    }
-
-    private void useClaim(DatabaseIdentity own, RunHistory history, boolean isChosen) throws IOException {
-        Claim claim = own.claim();
-        RunMark mark = claim.mark();
-        BackupFile.Header newest = history.backups().newest().header();
-        if (mark == null && newest.id() == own.lineage().originId()) {
-            long parent = newest.lineage().identity();
-            BackupSeries.Backup origin = history.lastBackup(parent);
-            mark = origin == null ? null : source.mark(Kind.FOLLOWS, own.id()).from(parent, origin.timestamp());
-        }
-        boolean succeeds = mark != null && claim.replacedRun() == 0 && history.isNewest(mark.parent(), mark.forkTs());
-        if (succeeds
-                || (claim.replacedRun() != 0 && (isChosen || history.writers().contains(claim.replacedRun())))) {
-            history.add(mark, source.name());
-        }
-        change((transaction, now) -> {
-            if (succeeds) {
-                transaction.delete(CatalogKeys.schedulesPaused(source.id()));
-            }
-            return now.claim().equals(claim) ? now.withRights(Claim.NONE, now.granted()) : now;
-        });
-    }
-
-    /** Begins a new run if the place has files of this one with commits that the database lacks. */
-    private DatabaseIdentity forkIfBehind(DatabaseIdentity own, RunHistory history, boolean mayFork)
-            throws IOException {
-        LogState log = transactions.read(reader -> LogState.findRunningOrFormer(reader, source.id()));
-        boolean hasLog = log != null && log.identity() == own.id();
-        List<LogFile> later = hasLog ? history.log().path(own.id(), log.upToTs(), Long.MAX_VALUE) : List.of();
-        int shared = LogAppend.countOwn(source, history.place(), later);
-        BackupSeries.Backup backup = history.lastBackup(own.id());
-        boolean isBehind = shared < later.size()
-                || (backup != null
-                        && backup.file().header().lineage().serial()
-                                > own.lineage().serial());
-        if (isBehind && (isFrozen || !mayFork)) {
-            throw refusal(history, "a copy of this database's directory, or a later state of it, has written there");
-        } else if (!HistoryRule.OLDER_DIRECTORY_FORKS.holds()
-                || !(isBehind || (mayFork && shared > MAX_UNRECORDED_FILES))) {
-            return own;
-        }
-        // Without a log, no stored state is known to be one of this directory.
-        long forkTs = shared > 0 ? later.get(shared - 1).upToTs() : hasLog ? log.upToTs() : 1;
-        return change((transaction, now) -> {
-            LogState state = LogState.find(transaction, source.id());
-            if (now.id() != own.id() || (!isBehind && !Objects.equals(state, log))) {
-                return now;
-            }
-            DatabaseIdentity twin = now.ofTwin();
-            if (hasLog && state != null) {
-                LogState.ofNewRun(twin.id(), log.isEncrypted(), forkTs, log.savedMs(), log.sizeBytes())
-                        .store(transaction, source.id());
-            }
-            RunMark mark = RunMark.of(
-                            Kind.FOLLOWS, twin.id(), forkTs, source.nowMs().getAsLong())
-                    .from(own.id(), forkTs);
-            return twin.withRights(new Claim(history.place().toString(), mark, own.id()), now.granted());
-        });
     }
 
     private boolean isOfNeighbor(RunHistory history) throws IOException {

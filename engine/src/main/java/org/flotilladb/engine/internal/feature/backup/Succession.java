@@ -16,6 +16,10 @@ import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.feature.backup.DatabaseIdentity.Claim;
+import org.flotilladb.engine.internal.feature.backup.Inheritance.Descent;
+import org.flotilladb.engine.internal.feature.backup.Inheritance.Destination;
+import org.flotilladb.engine.internal.feature.backup.Inheritance.FirstMark;
+import org.flotilladb.engine.internal.feature.backup.Inheritance.ScheduleChoice;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
@@ -35,6 +39,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 final class Succession {
     private static final long POLL_NS = 2_000_000_000L;
     private static final int MAX_VERSION_POLLS = 5;
+    private static final long NO_LOG = -1;
 
     private final RestorePoint point;
     private final RestoreTarget target;
@@ -53,6 +58,7 @@ final class Succession {
     private final Map<Long, Long> openEnds;
 
     private final long surveyedNs;
+    private final boolean hasSameName;
 
     /** The original has stored more since the restore has chosen its state, and has ended. */
     static final class OutdatedException extends SQLException {
@@ -82,13 +88,13 @@ final class Succession {
         long number = new DatabaseDirectory(target.keySpace()).number(target.database());
         this.former = number == 0 ? null : BackupSource.of(target.keySpace(), number, target.database(), clock);
         String original = point.chain().newest().header().database();
-        if (mode == Mode.HOME && !original.equals(target.database())) {
+        this.hasSameName = original.equals(target.database());
+        if (mode == Mode.HOME && !hasSameName) {
             throw BackupErrors.refused(
                     point.place() + " has the backups of the database " + original + ", not of " + target.database()
                             + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
         }
-        this.openEnds =
-                mode != Mode.COPY && point.isInHistory() && original.equals(target.database()) ? survey() : null;
+        this.openEnds = mode != Mode.COPY && point.isInHistory() && hasSameName ? survey() : null;
         this.surveyedNs = clock.nanoTime().getAsLong();
     }
 
@@ -168,66 +174,99 @@ final class Succession {
      * @param logBytes the size of the changes since the backup
      */
     void publish(StagedDatabase staged, boolean wasNewest, long logBytes) throws IOException, SQLException {
+        Descent descent =
+                isOfThisPlace() ? Descent.GOES_BACK : followsOriginal(wasNewest) ? Descent.FOLLOWS : Descent.APART;
+        BackupSchedule replaced = former == null ? null : former.schedule();
+        Inheritance inheritance =
+                Inheritance.of(mode, descent, hasSameName, destination(values.schedule()), destination(replaced));
+        BackupSchedule schedule = switch (inheritance.schedule()) {
+            case NONE -> null;
+            case AT_THIS_PLACE -> scheduleAtThisPlace();
+            case OF_ORIGINAL -> values.schedule();
+            case OF_REPLACED -> replaced;
+        };
+
         BackupSource restored = BackupSource.of(target.keySpace(), staged.number(), target.database(), clock);
-        boolean goesBack = isOfThisPlace();
-        boolean follows = !goesBack && followsOriginal(wasNewest);
-        BackupSchedule schedule = nextSchedule(follows);
-        boolean writesHere =
-                schedule != null && point.isInHistory() && schedule.place().isSameAs(point.place());
-        boolean succeeds = follows && (schedule == null ? mode != null : writesHere);
-        BackupFile base = point.chain().newest();
-        boolean continuesLog = (succeeds || goesBack)
-                && awaitClusterVersion()
-                && writesHere
-                && schedule.hasLog()
-                && base.header().timestamp() != 0;
-        LogState formerLog = goesBack ? saveFormer(writesHere, staged.replacesData()) : null;
-        boolean wasChosen = succeeds && new RunHistory(point.place()).isChosenStart(point.run(), point.timestamp());
-        if (wasChosen && schedule != null) {
-            notes.add("The database has the schedule of the chosen state: " + schedule.describe() + ".");
-        }
-        if (succeeds) {
+        boolean continuesLog =
+                inheritance.isHeir() && awaitClusterVersion() && inheritance.writesHere() && canContinue(schedule);
+        LogState formerLog =
+                descent == Descent.GOES_BACK ? saveFormer(inheritance.writesHere(), staged.replacesData()) : null;
+        if (inheritance.succeeds()) {
             SavedSettings.apply(restored, listener);
         }
         if (continuesLog) {
             beginHistory(restored);
         }
+        commit(staged, restored, inheritance, schedule, continuesLog ? logBytes : NO_LOG);
+        new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {
+            noteFailure("The last commits of the replaced database are not stored.", () -> endLog(formerLog));
+        });
+        if (inheritance.marksNow()) {
+            noteFailure(
+                    "The place does not know the new database yet.",
+                    () -> restored.ownership(false).require(new RunHistory(point.place()), true));
+        }
+        noteSchedule(inheritance);
+        notes.forEach(listener::note);
+    }
+
+    private Destination destination(BackupSchedule schedule) throws IOException {
+        if (schedule == null) {
+            return Destination.NOWHERE;
+        }
+        return point.isInHistory() && BackupPaths.isSame(schedule.directory(), point.place())
+                ? Destination.HERE
+                : Destination.ELSEWHERE;
+    }
+
+    private BackupSchedule scheduleAtThisPlace() {
+        return values.schedule() == null
+                ? BackupSchedule.byDefault(point.place(), clock.nowMs().getAsLong())
+                : values.schedule().at(point.place());
+    }
+
+    /** A log cannot follow a backup of the formats that have no timestamp. */
+    private boolean canContinue(BackupSchedule schedule) {
+        return schedule.hasLog() && point.chain().newest().header().timestamp() != 0;
+    }
+
+    /** @param schedule may be null */
+    private void commit(
+            StagedDatabase staged,
+            BackupSource restored,
+            Inheritance inheritance,
+            BackupSchedule schedule,
+            long logBytes)
+            throws IOException {
+        long id = restored.id();
+        BackupFile base = point.chain().newest();
+        boolean wasChosen =
+                inheritance.succeeds() && new RunHistory(point.place()).isChosenStart(point.run(), point.timestamp());
+        if (wasChosen && schedule != null) {
+            notes.add("The database has the schedule of the chosen state: " + schedule.describe() + ".");
+        }
         DatabaseIdentity identity = DatabaseIdentity.restoredFrom(base, target);
-        Claim claim = claim(restored, identity.id(), goesBack, follows, writesHere ? null : schedule);
+        Claim claim = claim(restored, identity.id(), inheritance.mark(), schedule);
         staged.publish(transaction -> {
-            long id = restored.id();
             transaction.put(
                     CatalogKeys.identity(id), identity.withRights(claim, "").toBytes());
             transaction.delete(CatalogKeys.backupSchedule(id));
             if (schedule != null) {
                 transaction.put(CatalogKeys.backupSchedule(id), schedule.toBytes());
             }
-            if (schedule != null && (writesHere || former == null)) {
-                // With a last backup in the state, a place that is gone counts as vanished.
+            if (inheritance.countsBackup()) {
                 transaction.put(
                         CatalogKeys.backupScheduleState(id),
                         ScheduleState.NEW.succeeded(base.info()).toBytes());
             }
-            if (continuesLog) {
+            if (logBytes != NO_LOG) {
                 RunMark mark = claim.mark();
                 LogState.ofNewRun(mark.run(), base.info().isEncrypted(), mark.startTs(), mark.timeMs(), logBytes)
                         .store(transaction, id);
             }
-            values.endJobs(transaction, id, succeeds && !wasChosen, notes);
-            pauseOrNote(transaction, id, succeeds || goesBack);
+            values.endJobs(transaction, id, inheritance.succeeds() && !wasChosen, notes);
+            pauseOrNote(transaction, id, inheritance.isHeir());
         });
-        new DatabaseDirectory(target.keySpace()).removeKeys(target.database(), () -> {
-            noteFailure("The last commits of the replaced database are not stored.", () -> endLog(formerLog));
-        });
-        if (claim.place().equals(point.place().toString()) && (goesBack || writesHere)) {
-            noteFailure(
-                    "The place does not know the new database yet.",
-                    () -> restored.ownership(false).require(new RunHistory(point.place()), true));
-        } else if (schedule != null && former == null) {
-            notes.add("The restored database has the schedule of its original, but is not its successor in "
-                    + schedule.directory() + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
-        }
-        notes.forEach(listener::note);
     }
 
     /** A new cluster has its version when all founders have registered, and each timestamp brings it. */
@@ -239,35 +278,31 @@ final class Succession {
         return target.keySpace().allowsBackupRuns();
     }
 
-    /** A database keeps its schedule when a restore replaces it. Null for none. */
-    private BackupSchedule nextSchedule(boolean follows) {
+    private void noteSchedule(Inheritance inheritance) {
         BackupSchedule original = values.schedule();
-        if (mode == Mode.HOME) {
-            return original == null
-                    ? BackupSchedule.byDefault(point.place(), clock.nowMs().getAsLong())
-                    : original.at(point.place());
-        } else if (mode == Mode.EITHER
-                && point.chain().newest().header().database().equals(target.database())) {
-            return original;
-        }
-        BackupSchedule kept = former == null ? null : former.schedule();
-        if (kept == null && original != null && mode != Mode.COPY) {
+        if (inheritance.schedule() == ScheduleChoice.NONE && original != null && mode != Mode.COPY) {
             notes.add(
                     "The restored database is a copy, and has no schedule for backups. If it should take the place of its original, "
-                            + (follows ? "" : "run " + RunHistory.takeOverCall(point.place()) + " in it, and ")
+                            + (inheritance.mark() == FirstMark.FOLLOWS
+                                    ? ""
+                                    : "run " + RunHistory.takeOverCall(point.place()) + " in it, and ")
                             + "open it with BACKUPS.");
+        } else if (inheritance.schedule() == ScheduleChoice.OF_ORIGINAL && !inheritance.marksNow()) {
+            notes.add("The restored database has the schedule of its original, but is not its successor in "
+                    + original.directory() + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
         }
-        return kept;
     }
 
-    /** @param elsewhere the schedule if it has another place than the restored state; otherwise null */
-    private Claim claim(BackupSource restored, long run, boolean goesBack, boolean follows, BackupSchedule elsewhere) {
+    private Claim claim(BackupSource restored, long run, FirstMark mark, BackupSchedule schedule) {
         long formerRun = former == null ? 0 : former.ownership(true).identity().id();
-        if (former != null && elsewhere != null) {
-            return new Claim(elsewhere.directory(), restored.mark(Kind.CHOSEN, run), formerRun);
-        }
-        RunMark mark = restored.mark(goesBack ? Kind.CHOSEN : Kind.FOLLOWS, run).from(point.run(), point.timestamp());
-        return goesBack || follows ? new Claim(point.place().toString(), mark, goesBack ? formerRun : 0) : Claim.NONE;
+        String here = point.place().toString();
+        return switch (mark) {
+            case NONE -> Claim.NONE;
+            case FOLLOWS -> new Claim(here, restored.mark(Kind.FOLLOWS, run).from(point.run(), point.timestamp()), 0);
+            case CHOSEN ->
+                new Claim(here, restored.mark(Kind.CHOSEN, run).from(point.run(), point.timestamp()), formerRun);
+            case CHOSEN_ELSEWHERE -> new Claim(schedule.directory(), restored.mark(Kind.CHOSEN, run), formerRun);
+        };
     }
 
     /** After a read of changes the leaders list the changed keys, so the first file of the log needs no scan. */
