@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,7 +16,9 @@ import java.nio.file.attribute.AclEntryPermission;
 import java.nio.file.attribute.AclEntryType;
 import java.nio.file.attribute.AclFileAttributeView;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -58,6 +61,16 @@ public final class LocalFiles {
         }
         for (Path path : all) {
             Files.delete(path);
+        }
+    }
+
+    /** Gives a file the owner of another one, without following links. Does nothing on Windows. Usually only root may change an owner. */
+    public static void copyOwner(Path from, Path to) throws IOException {
+        PosixFileAttributeView view =
+                Files.getFileAttributeView(to, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        UserPrincipal owner = view == null ? null : Files.getOwner(from, LinkOption.NOFOLLOW_LINKS);
+        if (owner != null && !owner.equals(view.getOwner())) {
+            view.setOwner(owner);
         }
     }
 

@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -221,6 +223,19 @@ class BackupScheduleTest {
         process().poll();
         check(session, "SELECT DATABASE_NAME, STATE FROM FLOTILLA_BACKUP_STATUS()", "other,FAILED");
         assertEquals(List.of(1), numbers());
+    }
+
+    @Test
+    void backupOfRootGetsTheOwnerOfThePlace() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root may give a file away");
+        process().poll();
+        UserPrincipal service =
+                backups.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("65534");
+        Files.setOwner(backups.resolve(".flotilla-owner"), service);
+        run(session, "CALL FLOTILLA_BACKUP('" + backups + "')");
+        assertEquals(
+                service,
+                Files.getOwner(Path.of(StoredBackups.list(backups.toString()).get(1))));
     }
 
     private static void checkFailure(SqlSession of, String part) throws SQLException {

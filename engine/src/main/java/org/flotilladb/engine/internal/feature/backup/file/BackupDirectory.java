@@ -50,7 +50,7 @@ public final class BackupDirectory {
     public static boolean isUnused(BackupPlace place) throws IOException {
         return place.list().stream()
                 .allMatch(name ->
-                        name.equals("lost+found") || (name.startsWith(".") && !name.equals(RunHistory.OWNER_FILE)));
+                        name.equals("lost+found") || (name.startsWith(".") && !name.equals(BackupPlace.OWNER_FILE)));
     }
 
     /** Whether one of the backups has this time or a later one. */

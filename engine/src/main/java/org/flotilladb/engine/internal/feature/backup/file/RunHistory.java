@@ -24,9 +24,6 @@ import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
  * docs/internals/backup-format.md. Used by one thread.
  */
 public final class RunHistory {
-    /** Tells a place whose backups were deleted from one that has vanished. Commit eea2778a has also named a successor in it. */
-    static final String OWNER_FILE = ".flotilla-owner";
-
     private static final int MAX_TEXT_BYTES = 5000;
 
     private final BackupPlace place;
@@ -44,7 +41,7 @@ public final class RunHistory {
     public RunHistory(BackupPlace place, String logAfter) throws IOException {
         List<String> names = place.list();
         this.place = place;
-        this.hasOwnerFile = names.contains(OWNER_FILE);
+        this.hasOwnerFile = names.contains(BackupPlace.OWNER_FILE);
         this.backups = new BackupSeries(BackupDirectory.members(place, names));
         this.log = new StoredLog(place, names, logAfter);
         names.stream()
@@ -254,7 +251,7 @@ public final class RunHistory {
 
     public void markAsUsed() throws IOException {
         if (!hasOwnerFile) {
-            write(OWNER_FILE, "A schedule of Flotilla writes its backups here.");
+            write(BackupPlace.OWNER_FILE, "A schedule of Flotilla writes its backups here.");
         }
     }
 
@@ -263,7 +260,7 @@ public final class RunHistory {
         String handOver = String.format(
                 "database %016x follows backup %016x",
                 run, backups.newest().header().id());
-        return hasOwnerFile && marks.isEmpty() && read(OWNER_FILE).equals(handOver);
+        return hasOwnerFile && marks.isEmpty() && read(BackupPlace.OWNER_FILE).equals(handOver);
     }
 
     private String read(String name) throws IOException {

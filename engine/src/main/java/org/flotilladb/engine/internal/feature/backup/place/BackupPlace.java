@@ -13,6 +13,8 @@ import java.util.function.Predicate;
  * its end. Thread-safe.
  */
 public interface BackupPlace {
+    /** Tells a place whose backups were deleted from one that has vanished. Commit eea2778a has also named a successor in it. */
+    String OWNER_FILE = ".flotilla-owner";
 
     /** The location of a file, as users write it. */
     String locate(String name);

@@ -116,13 +116,23 @@ public record DirectoryPlace(Path directory, boolean isFolder) implements Backup
     public BackupPlace.NewFile create(String name) throws IOException {
         if (!Files.isDirectory(directory)) {
             if (isFolder) {
-                Files.createDirectory(directory);
+                giveToSchedule(Files.createDirectory(directory));
             } else {
                 Files.createDirectories(directory);
             }
             LocalFiles.syncParent(directory);
         }
         return new TemporaryFile(name);
+    }
+
+    /** The schedule of the place could not read what root has written there for an operator. */
+    private void giveToSchedule(Path created) {
+        Path ownerFile = isFolder ? directory.resolveSibling(OWNER_FILE) : directory.resolve(OWNER_FILE);
+        try {
+            LocalFiles.copyOwner(ownerFile, created);
+        } catch (IOException e) {
+            // The place has no schedule yet, or this user is not root.
+        }
     }
 
     @Override
@@ -144,6 +154,7 @@ public record DirectoryPlace(Path directory, boolean isFolder) implements Backup
             this.name = name;
             this.temporary = Files.createTempFile(directory, name + "-", SUFFIX);
             this.channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+            giveToSchedule(temporary);
         }
 
         @Override
