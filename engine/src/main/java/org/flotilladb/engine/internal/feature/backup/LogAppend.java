@@ -187,6 +187,9 @@ final class LogAppend implements Closeable {
             BackupSeries.Backup newest = fresh.lastBackup(before.identity());
             if (fresh.hasVanished()) {
                 throw e;
+            } else if (fresh.isOvertaken(before.identity())) {
+                // The successor has deleted the file. A new log would begin with a backup, which counts as a commit.
+                return;
             } else if (newest == null || newest.timestamp() < before.upToTs()) {
                 throw new KeySpaceException(
                         FailureKind.NO_HISTORY, "The file " + last.in(history.place()) + " is missing.");

@@ -63,6 +63,12 @@ final class ScheduledDatabase {
     private long tidiedMs;
     private BackupSchedule checkedSchedule;
 
+    /** Up to which an overtaken run is known to have no commits. */
+    private long quietTs;
+
+    /** As which the database has last been admitted to its place, or 0. Its keys no longer tell that after a drop. */
+    private volatile long lastRun;
+
     /** Null while the schedule has none. */
     private volatile BackupLog log;
 
@@ -172,10 +178,46 @@ final class ScheduledDatabase {
                     host.keySpace().history().now();
                 }
                 RunHistory history = requirePlace(schedule, state, false);
+                if (isOutdated(schedule, history)) {
+                    return state.checked(
+                            "The history in " + history.place() + " has forked: another run has commits that this"
+                                    + " database lacks, and a start without data restores that run. If this is an old directory,"
+                                    + " close it. If it is the right one: " + RunHistory.takeOverCall(history.place()));
+                }
                 return isBackupDue || state.failedMs() != 0 ? state.checked("") : checkFiles(history, state);
             });
         } catch (SQLException | RuntimeException | Error e) {
             return state.checked(e instanceof SQLException ? e.getMessage() : e.toString());
+        }
+    }
+
+    /** An overtaken run without commits takes no backup, because that would make it a rival of the database. */
+    private boolean isOutdated(BackupSchedule schedule, RunHistory history) throws IOException {
+        if (!history.isOvertaken(lastRun)) {
+            return false;
+        } else if (schedule.hasLog() && !lacksLog(schedule)) {
+            // The next file shows any commit.
+            return true;
+        }
+        try {
+            KeyHistory own = host.keySpace().history();
+            BackupKeys keys = new BackupKeys(source.id());
+            long nowTs = own.now();
+            boolean[] hasCommit = {false};
+            own.changes(
+                    CatalogKeys.all(source.id()),
+                    Math.max(quietTs, history.endTs(lastRun)),
+                    nowTs,
+                    false,
+                    page -> hasCommit[0] |= page.stream().anyMatch(version -> keys.isOfUser(version.key())));
+            quietTs = hasCommit[0] ? quietTs : nowTs;
+            return !hasCommit[0];
+        } catch (KeySpaceException e) {
+            if (e.kind() != FailureKind.NO_HISTORY && e.kind() != FailureKind.REFUSED) {
+                throw e;
+            }
+            // In doubt, a fork is better than commits without a backup.
+            return false;
         }
     }
 
@@ -241,7 +283,7 @@ final class ScheduledDatabase {
                     + " wrote them. Mount it again, or set a schedule for another place. To use it as it is: "
                     + RunHistory.takeOverCall(place));
         }
-        source.ownership(isFrozen).require(history, true);
+        lastRun = source.ownership(isFrozen).require(history, true).identity();
         return history;
     }
 

@@ -258,7 +258,7 @@ final class OperatorStory {
         OperatedDatabase second = start(newDisks(), 0);
         cutOff.clear();
         tick();
-        assertEquals(production.run(), newest().run(), "a run without commits is no rival");
+        assertEquals(production.content(), contentOf(newest()), "a run without commits is no rival");
         if (random.nextBoolean()) {
             work(production, false);
         }

@@ -143,14 +143,14 @@ public final class RunHistory {
         return newest == null ? runs : Set.of(newest.run());
     }
 
-    /** The writers that keep a run from being the database: ancestors that have gone on, and others with commits. */
+    /** The writers that keep a run from being the database: those with commits that its state lacks. */
     public List<Long> rivals(long run) throws IOException {
         Map<Long, Long> line = line(run, Long.MAX_VALUE);
         List<Long> rivals = new ArrayList<>();
         for (long other : writers()) {
             if (line.containsKey(other)
                     ? other != run
-                            && end(other).timestamp > line.get(other)
+                            && hasCommitsAfter(other, line.get(other))
                             && HistoryRule.SUCCESSOR_BEGINS_AT_THE_END.holds()
                     : hasOwnState(other) && HistoryRule.NO_COMMIT_IS_LEFT_OUT.holds()) {
                 rivals.add(other);
@@ -160,21 +160,48 @@ public final class RunHistory {
     }
 
     private boolean hasOwnState(long run) throws IOException {
-        Backup backup = lastBackup(run);
         return marks.stream().anyMatch(mark -> mark.run() == run && mark.kind() == Kind.CHOSEN)
-                || (backup != null && backup.timestamp() == end(run).timestamp)
-                || log.path(run, 0, Long.MAX_VALUE).stream()
+                || hasCommitsAfter(run, 0);
+    }
+
+    /** Only the log shows that a time had no commits. So a backup counts until the log has passed it, and so does a new log. */
+    private boolean hasCommitsAfter(long run, long afterTs) throws IOException {
+        long endTs = end(run).timestamp;
+        if (endTs <= afterTs) {
+            return false;
+        }
+        Backup backup = lastBackup(run);
+        return (backup != null && backup.timestamp() == endTs)
+                || log.path(run, afterTs, Long.MAX_VALUE).stream()
                         .anyMatch(file -> file.isFirst() || file.content() == LogFile.Content.COMMITS);
+    }
+
+    /** Whether the database is another run, which has all stored commits of this one and more. */
+    public boolean isOvertaken(long run) throws IOException {
+        return !rivals(run).isEmpty() && findDatabase() != null;
+    }
+
+    /** The timestamp of the newest stored state of a run. */
+    public long endTs(long run) throws IOException {
+        return end(run).timestamp;
     }
 
     /** The newest run without rivals. Throws if there is none. */
     long database() throws IOException {
+        Long run = findDatabase();
+        if (run == null) {
+            throw BackupDirectory.refused(describeRivalry(writers().iterator().next()));
+        }
+        return run;
+    }
+
+    private Long findDatabase() throws IOException {
         for (long run : writers()) {
             if (rivals(run).isEmpty()) {
                 return run;
             }
         }
-        throw BackupDirectory.refused(describeRivalry(writers().iterator().next()));
+        return null;
     }
 
     /** Returns an empty text if the run has no rivals. */
