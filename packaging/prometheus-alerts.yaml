@@ -49,7 +49,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A scheduled backup has failed or is too old: FLOTILLA_BACKUP_STATUS() has the cause."
+          summary: "The backups of a database have failed, are missing or are too old: FLOTILLA_BACKUP_STATUS() has the cause."
       - alert: FlotillaBackupLogIsBehind
         expr: max by (job) (flotilla_backup_log_lag_seconds) > 120
         for: 5m

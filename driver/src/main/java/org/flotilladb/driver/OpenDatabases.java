@@ -517,6 +517,9 @@ final class OpenDatabases {
         }
         NewDatabases.warnOfUnusedPassword(url, name, names);
         open.source = DatabaseRestores.source(url.settings());
+        if (keySpace.isOfThisProcess() && !names.isEmpty()) {
+            StoredBackups.reopen(keySpace);
+        }
         String openingWarning = open.source != null
                 ? DatabaseRestores.start(url, open.source, keySpace, name)
                 : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);

@@ -114,7 +114,7 @@ final class ActuatorHealth implements BeanPostProcessor {
         details.put("missingNodes", found.missing());
         if (found.failingBackups() > 0) {
             // The status stays UP: a restart would not help, and would endanger the only copy of the data.
-            details.put("backups", "A schedule has FAILED. FLOTILLA_BACKUP_STATUS() has the cause.");
+            details.put("backups", "The backups of a database have FAILED. FLOTILLA_BACKUP_STATUS() has the cause.");
         }
         if (!found.onlyCopy().isEmpty()) {
             details.put("onlyCopy", found.onlyCopy());

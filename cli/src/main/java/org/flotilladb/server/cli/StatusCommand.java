@@ -92,8 +92,8 @@ final class StatusCommand implements Callable<Integer> {
                         + "). The cluster continues without it: start this node again.");
             } else if ("backup_result".equals(rows.getString("NAME"))
                     && rows.getString("STATUS_VALUE").startsWith("FAILED")) {
-                System.err.println("Warning: the last scheduled backup of the " + rows.getString("NODE")
-                        + " has failed. The row backup_result has the cause.");
+                System.err.println("Warning: the backups of the " + rows.getString("NODE")
+                        + " have failed. The row backup_result has the cause.");
             }
         }
     }

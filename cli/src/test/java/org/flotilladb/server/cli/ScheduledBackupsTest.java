@@ -140,6 +140,38 @@ class ScheduledBackupsTest {
         }
     }
 
+    @Test
+    @Tag("heavy")
+    void encryptedScheduleWritesNoPlainFileToANewPlace() throws Exception {
+        String url = "jdbc:flotilla:file:" + folder.resolve("shop") + ";BACKUPS=";
+        System.setProperty(PASSPHRASE, "open sesame");
+        try (Connection connection = DriverManager.getConnection(url + folder.resolve("backups"))) {
+            value(connection, "CREATE TABLE t AS SELECT 7 id");
+        }
+        System.clearProperty(PASSPHRASE);
+        try (Connection connection = DriverManager.getConnection(url + folder.resolve("next"))) {
+            awaitFailingHealth(connection, "has no passphrase");
+            assertThrows(SQLException.class, () -> value(connection, "BACKUP TO '" + folder.resolve("next") + "'"));
+        }
+        assertFalse(Files.exists(folder.resolve("next")));
+    }
+
+    @Test
+    @Tag("heavy")
+    void renamedDirectoryIsRestoredUnderItsNewName() throws Exception {
+        String url = "jdbc:flotilla:file:%s;BACKUPS=" + folder.resolve("backups");
+        try (Connection connection = DriverManager.getConnection(url.formatted(folder.resolve("shop")))) {
+            value(connection, "CREATE TABLE t AS SELECT 1 id");
+        }
+        Path renamed = Files.move(folder.resolve("shop"), folder.resolve("store"));
+        try (Connection connection = DriverManager.getConnection(url.formatted(renamed))) {
+            value(connection, "INSERT INTO t VALUES 2");
+        }
+        try (Connection connection = DriverManager.getConnection(url.formatted(folder.resolve("new/store")))) {
+            assertEquals("3", value(connection, "SELECT SUM(id) FROM t"));
+        }
+    }
+
     private static void awaitFailingHealth(Connection connection, String part) throws SQLException {
         while (connection.unwrap(HealthCheck.class).check().failingBackups() == 0) {
             LockSupport.parkNanos(50_000_000L);

@@ -8,7 +8,7 @@ import java.util.TreeMap;
  * @param problem why the database serves no statements, and what to do; empty if it serves
  * @param nodes the addresses of all nodes; empty if the connections are closed
  * @param missing those that do not answer, each with the reason
- * @param failingBackups the number of schedules whose backup or place has failed
+ * @param failingBackups the number of databases whose backups have the state FAILED
  * @param onlyCopy a warning if one of several nodes has the only copy of data; otherwise empty
  */
 public record ClusterHealth(

@@ -209,7 +209,7 @@ public record FlotillaMetric(
                             SURVEY,
                             "backups.failed",
                             NONE,
-                            "Schedules whose last backup, or the check of whose place, has failed")
+                            "Databases whose recent commits a start without data would not restore")
                     .of("backups_failed"));
 
     private static FlotillaMetric gauge(MetricScope scope, String name, MetricUnit unit, String help) {

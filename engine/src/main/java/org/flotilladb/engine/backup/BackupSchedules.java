@@ -6,8 +6,11 @@ import java.util.function.BooleanSupplier;
 /** A thread that takes the scheduled backups of all databases in a key space. Thread-safe. */
 public interface BackupSchedules extends AutoCloseable {
 
-    /** The number of schedules that fail, or 0 if it is not the turn of this process. Never blocks. */
+    /** The number of databases in the state FAILED, or 0 if it is not the turn of this process. Never blocks. */
     int failingCount();
+
+    /** Whether a schedule had a log when this process last had the turn. Never blocks. */
+    boolean knowsLog();
 
     /** Returns why this process does not see the backup that another one has written at this time, or an empty text. */
     String checkPlace(long database, long backupMs);
@@ -16,8 +19,9 @@ public interface BackupSchedules extends AutoCloseable {
      * Stores the changes that the logs still lack, and waits 20 seconds at most.
      *
      * @param isLast whether no other process will go on
+     * @return false if the cluster has failed, or the time is over. The status shows a failure of a place
      */
-    void storeChanges(BooleanSupplier isLast);
+    boolean storeChanges(BooleanSupplier isLast);
 
     /** Writes what {@link #takeLast} needs. Returns false if no database has a schedule. */
     boolean prepareLast();
@@ -31,6 +35,9 @@ public interface BackupSchedules extends AutoCloseable {
      * @param acceptsVanished whether to create a place again that has vanished. That is better than no backup, if no other node sees the place
      */
     List<LastFailure> takeLast(boolean acceptsVanished);
+
+    /** Like {@link #takeLast}, for nodes that keep their directories. It leaves out the schedules without a log. */
+    List<LastFailure> endLogs();
 
     /** Ends the thread, and waits a few seconds for a running backup to stop. Another process then takes that backup again. */
     @Override

@@ -2,6 +2,8 @@ package org.flotilladb.engine.backup;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /** The process that follows the schedules of backups. The defaults suit a key space that belongs to one process. Thread-safe. */
@@ -21,6 +23,16 @@ public interface ScheduleHost {
     /** The places in and below which schedules may write, also if the key space is protected. */
     default Collection<String> allowedPlaces() {
         return List.of();
+    }
+
+    /** What the settings of this node say about each database. Empty for a directory, whose connections bring the settings. */
+    default Optional<Map<String, RestoreSource>> sources() {
+        return Optional.empty();
+    }
+
+    /** Whether {@link #sources} is complete. In an application, a later connection may add a database. */
+    default boolean isServer() {
+        return false;
     }
 
     /** Has the other voters call {@link BackupSchedules#checkPlace}. Returns what they have found, or an empty text. */

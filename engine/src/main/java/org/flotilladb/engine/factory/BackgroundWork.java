@@ -15,7 +15,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
  *
  * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
  * @param backupLogLagMs the longest time whose commits a schedule with a log has not stored; -1 without one
- * @param failedSchedules the schedules whose last backup has failed
+ * @param failedSchedules the databases whose backups have the state FAILED
  * @param failedStatements the scheduled statements whose last run has failed
  * @param subscriptionLagMs how far the slowest subscription is behind; -1 without one
  */
@@ -31,14 +31,18 @@ public record BackgroundWork(
     public static BackgroundWork of(KeySpace keySpace) {
         Set<Long> databases = new DatabaseDirectory(keySpace).namesByNumber().keySet();
         return new AutonomousTransactions(keySpace).read(reader -> {
-            List<ScheduleStatus> schedules = databases.stream()
-                    .flatMap(id -> ScheduleStatus.of(reader, id).stream())
-                    .toList();
+            List<ScheduleStatus> schedules =
+                    List.copyOf(ScheduleStatus.ofAll(reader, databases, System.currentTimeMillis())
+                            .values());
             return new BackgroundWork(
                     databases.stream()
                             .mapToLong(id -> JobRegistry.unfinishedCount(keySpace, reader, id))
                             .sum(),
-                    schedules.stream().mapToLong(ScheduleStatus::ageMs).max().orElse(-1),
+                    schedules.stream()
+                            .filter(ScheduleStatus::hasSchedule)
+                            .mapToLong(ScheduleStatus::ageMs)
+                            .max()
+                            .orElse(-1),
                     schedules.stream()
                             .filter(ScheduleStatus::hasLog)
                             .mapToLong(ScheduleStatus::unsavedMs)

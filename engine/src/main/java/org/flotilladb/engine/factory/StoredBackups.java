@@ -32,6 +32,7 @@ import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.file.Timeline;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
+import org.flotilladb.engine.keyspace.KeySpace;
 
 /** Finds, verifies and restores backups, and starts their schedules. The driver, the nodes and the command line call it. Safe for many threads. */
 public final class StoredBackups {
@@ -130,7 +131,15 @@ public final class StoredBackups {
         return StartedDatabase.start(source, target, BackupClock.SYSTEM);
     }
 
-    /** The key that a connection inserts to create a database. A restore writes it without an insert. */
+    /** Called by the process that has opened a directory, before {@link #start}. */
+    public static void reopen(KeySpace keySpace) throws SQLException {
+        BackupErrors.converted(null, () -> {
+            StartedDatabase.reopen(keySpace, BackupClock.SYSTEM);
+            return null;
+        });
+    }
+
+    /** The key that a connection inserts to create a database. A restore writes it without an insert. The empty name gives the prefix. */
     public static byte[] creationKey(String database) {
         return CatalogKeys.databaseByName(database);
     }

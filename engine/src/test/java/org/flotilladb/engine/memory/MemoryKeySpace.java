@@ -21,6 +21,8 @@ public final class MemoryKeySpace implements KeySpace {
     private final AtomicInteger open = new AtomicInteger();
     private volatile long knownEpoch;
     private volatile boolean closed;
+    private volatile String directory = "";
+    private volatile boolean isGuest;
 
     MemoryKeySpace(MemoryCluster cluster) {
         this(cluster, false);
@@ -35,6 +37,13 @@ public final class MemoryKeySpace implements KeySpace {
     /** A cluster with one process. */
     public static MemoryKeySpace alone() {
         return new MemoryCluster().process();
+    }
+
+    /** Makes this the access to a {@code file:} database. A guest uses a directory that another process has opened. */
+    public MemoryKeySpace inDirectory(String path, boolean asGuest) {
+        directory = path;
+        isGuest = asGuest;
+        return this;
     }
 
     public MemoryCluster cluster() {
@@ -82,6 +91,16 @@ public final class MemoryKeySpace implements KeySpace {
     @Override
     public boolean isOfThisProcess() {
         return ofThisProcess;
+    }
+
+    @Override
+    public boolean isGuest() {
+        return isGuest;
+    }
+
+    @Override
+    public String directory() {
+        return directory;
     }
 
     @Override

@@ -42,6 +42,11 @@ public final class CatalogKeys {
         return meta(0, 'l').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
+    /** The key that exists while an empty cluster restores the databases of its place. */
+    public static byte[] clusterRestore() {
+        return meta(0, 'c').toBytes();
+    }
+
     /** The key of the setting that allows Java code and files in the SQL of a protected cluster. */
     public static byte[] allowsJava() {
         return meta(0, 'j').toBytes();
@@ -177,9 +182,19 @@ public final class CatalogKeys {
         return meta(database, 'b').add('l').toBytes();
     }
 
-    /** Keeps the value of {@link #backupLogState} from a change of the place until the first backup there. */
+    /** Keeps the value of {@link #backupLogState} from a change of the place until the first backup there. Also the name of its hold. */
     public static byte[] formerLogState(long database) {
         return meta(database, 'b').add('f').toBytes();
+    }
+
+    /** Keeps the value of {@link #backupSchedule} for the same time. */
+    public static byte[] formerSchedule(long database) {
+        return meta(database, 'b').add('m').toBytes();
+    }
+
+    /** The key of what the settings of the processes ask of the backups. */
+    public static byte[] backupIntent(long database) {
+        return meta(database, 'b').add('w').toBytes();
     }
 
     /** The key that exists after a start as a copy. A schedule that is set afterwards is the copy's own. */

@@ -121,11 +121,16 @@ final class BackupJob {
         }
         Seal seal =
                 passphrase.sealAfter(before == null ? null : before.backups().newest());
+        BackupSchedule schedule = before == null ? null : database.schedule();
+        if (isScheduled || (schedule != null && BackupPaths.isSame(schedule.directory(), target.place()))) {
+            database.requirePassphrase();
+        }
+        String name = database.startName();
         Lineage lineage = ownership.next();
         Attempt attempt = parent -> database.content().read(reader -> {
             reader.start();
-            BackupFile.Header header = BackupFile.Header.after(
-                    parent, database.name(), database.contentTimeMs(), reader.startTs(), lineage, seal);
+            BackupFile.Header header =
+                    BackupFile.Header.after(parent, name, database.contentTimeMs(), reader.startTs(), lineage, seal);
             try (PendingBackup pending = new PendingBackup(target, before, header);
                     BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, workers)) {
                 copy(new DatabaseSnapshot(reader, database.id()), writer);

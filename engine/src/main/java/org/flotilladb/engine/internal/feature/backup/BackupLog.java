@@ -8,7 +8,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -37,7 +37,13 @@ final class BackupLog {
     /** The file that this object has recorded last. Only then is it enough to list the files after it. */
     private String lastName = "";
 
-    private record Task(BackupSchedule schedule, LogState state) {}
+    /** @param isFormer whether the log goes on in the former place, because the new one has no backup yet */
+    private record Task(BackupSchedule schedule, LogState state, boolean isFormer) {
+        /** Of the state, and the name of the hold. */
+        byte[] key(long database) {
+            return isFormer ? CatalogKeys.formerLogState(database) : CatalogKeys.backupLogState(database);
+        }
+    }
 
     BackupLog(BackupSource source, ScheduleHost host) {
         this.source = source;
@@ -85,6 +91,10 @@ final class BackupLog {
             return POLL_MS;
         }
         LogState next = attempt(task, isLast);
+        if (next == null && task.isFormer) {
+            // The state remains, because it shows whether the new place is the former one under another path.
+            next = task.state.failed("The log cannot continue there.");
+        }
         if (!record(task, next)) {
             // The database may have begun a new run.
             Task now = source.transactions().read(this::task);
@@ -95,8 +105,8 @@ final class BackupLog {
         isFailing = !next.error().isEmpty();
         lastName = isFailing ? "" : next.lastName();
         if (!isFailing) {
-            host.keySpace().history().hold(CatalogKeys.backupLogState(source.id()), next.upToTs());
-        } else if (isLast || !next.error().equals(task.state.error())) {
+            host.keySpace().history().hold(task.key(source.id()), next.upToTs());
+        } else if (!task.isFormer && (isLast || !next.error().equals(task.state.error()))) {
             LOG.error("The changes of the database {} are not stored: {}", source.name(), next.error());
         }
         if (isLast) {
@@ -106,19 +116,31 @@ final class BackupLog {
     }
 
     /** Writes the end mark without writing a key. Returns false if no log runs, or if it cannot continue. */
-    synchronized boolean endFrozen() throws SQLException {
+    synchronized boolean endFrozen(boolean inFormerPlace) throws SQLException {
         Task task = source.transactions().read(this::task);
-        return task != null && BackupErrors.converted(task.schedule.directory(), () -> write(task, true, true)) != null;
+        return task != null
+                && task.isFormer == inFormerPlace
+                && BackupErrors.converted(task.schedule.directory(), () -> write(task, true, true)) != null;
     }
 
     /** Null if no log runs. */
     private Task task(KeyTransaction reader) {
-        if (StoredNumber.of(reader.get(CatalogKeys.databaseByName(source.name()))) != source.id()) {
+        if (!source.exists(reader)) {
             return null;
         }
         BackupSchedule schedule = BackupSchedule.of(reader.get(CatalogKeys.backupSchedule(source.id())));
+        if (schedule == null || !schedule.hasLog()) {
+            return null;
+        }
         LogState state = LogState.find(reader, source.id());
-        return schedule == null || !schedule.hasLog() || state == null ? null : new Task(schedule, state);
+        if (state != null) {
+            return new Task(schedule, state, false);
+        }
+        BackupSchedule former = BackupSchedule.findFormer(reader, source.id());
+        state = LogState.findFormer(reader, source.id());
+        return former != null && former.hasLog() && state != null && HistoryRule.FORMER_PLACE_GETS_THE_LOG.holds()
+                ? new Task(former, state, true)
+                : null;
     }
 
     private LogState attempt(Task task, boolean isLast) {
@@ -139,14 +161,20 @@ final class BackupLog {
     private LogState write(Task task, boolean isLast, boolean isFrozen) throws IOException, SQLException {
         passphrase = passphrase == null ? Passphrase.ofProcess() : passphrase;
         AllowedPlaces.check(host.keySpace(), task.schedule.place(), host::allowedPlaces);
+        BackupSchedule next = task.isFormer ? source.schedule() : null;
+        if (next != null && BackupPaths.isSame(next.directory(), task.schedule.place())) {
+            return null;
+        }
         boolean continues = !lastName.isEmpty() && lastName.equals(task.state.lastName());
         RunHistory history = new RunHistory(task.schedule.place(), continues ? lastName : "");
-        if (source.ownership(isFrozen).require(history, true).identity() != task.state.identity()) {
+        if (source.ownership(isFrozen).require(history, !task.isFormer).identity() != task.state.identity()) {
             return null;
         }
         try (LogAppend append = new LogAppend(source, passphrase, history, isLast)) {
             // A database that still exists was not dropped before the end of the file.
-            if (source.transactions().read(this::task) == null) {
+            // The same holds for a move, whose mark must follow the last file in the former place.
+            Task now = source.transactions().read(this::task);
+            if (now == null || now.isFormer != task.isFormer) {
                 return task.state;
             }
             long silentMs = continues && !isLast ? BackupSchedule.MAX_SILENCE_MS : 0;
@@ -168,21 +196,17 @@ final class BackupLog {
         return 0
                 < source.transactions().run(transaction -> {
                     Task current = task(transaction);
-                    if (current == null || !current.state.equals(task.state)) {
+                    if (current == null || current.isFormer != task.isFormer || !current.state.equals(task.state)) {
                         return 0;
                     }
                     if (next == null) {
                         transaction.makesRoom();
                         transaction.delete(CatalogKeys.backupLogState(source.id()));
                     } else {
-                        next.store(transaction, source.id());
+                        next.store(transaction, task.key(source.id()));
                     }
                     return 1;
                 });
-    }
-
-    boolean isFailing() {
-        return isFailing;
     }
 
     void close() {

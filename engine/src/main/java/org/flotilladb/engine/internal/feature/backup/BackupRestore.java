@@ -104,19 +104,28 @@ public final class BackupRestore implements VerifiedBackup {
         restore(target, threads, listener, null, true);
     }
 
+    /** @param survey may be null */
+    record Start(RestoreSource source, Succession.Survey survey) {}
+
     /** @param start null unless the restore is that of a starting database */
-    void restore(RestoreTarget target, int threads, BackupListener listener, RestoreSource start, boolean replaces)
+    void restore(RestoreTarget target, int threads, BackupListener listener, Start start, boolean replaces)
             throws SQLException {
         BackupErrors.converted(chain.newest().path(), () -> {
             checkAdministrator(target);
-            Succession succession =
-                    new Succession(point, values, target, start == null ? null : start.mode(), clock, listener);
+            Succession succession = new Succession(
+                    point,
+                    values,
+                    target,
+                    start == null ? null : start.source.mode(),
+                    start == null ? null : start.survey,
+                    clock,
+                    listener);
             StagedDatabase staged = StagedDatabase.begin(target, replaces ? succession.replaceable() : 0);
             try {
                 load(staged, threads, listener);
                 succession.publish(
                         staged,
-                        start != null && BackupPaths.isSame(start.location(), point.place()),
+                        start != null && BackupPaths.isSame(start.source.location(), point.place()),
                         log.fetchedBytes());
             } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);

@@ -1,9 +1,12 @@
 package org.flotilladb.engine.internal.feature.backup;
 
+import java.io.IOException;
 import java.sql.SQLException;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * The setting of a database that asks for backups.
@@ -21,9 +24,12 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** After this time without changes, the next turn of the log writes an empty file to show that its run lives. */
     static final long MAX_SILENCE_MS = 2500;
 
+    private static final long DEFAULT_LOG_SECONDS = 10;
+    private static final long UPLOAD_SECONDS = 5;
+
     /** That of the setting BACKUPS. Eight daily backups cover seven days. */
     static BackupSchedule byDefault(BackupPlace place, long nowMs) {
-        return new BackupSchedule(place.toString(), 86_400, 8, nowMs, 10);
+        return new BackupSchedule(place.toString(), 86_400, 8, nowMs, DEFAULT_LOG_SECONDS);
     }
 
     BackupSchedule at(BackupPlace place) {
@@ -61,6 +67,22 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
                         in.position() < stored.length ? in.number() : 0);
     }
 
+    /** The schedule that still saves the commits, because the place of its successor has no backup yet; or null. */
+    static BackupSchedule findFormer(KeyTransaction reader, long database) {
+        BackupSchedule former = of(reader.get(CatalogKeys.formerSchedule(database)));
+        // An earlier release ends a move without deleting the key.
+        ScheduleState state =
+                former == null ? null : ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
+        return state != null && state.backupMs() == 0 && state.formerPlace().equals(former.directory) ? former : null;
+    }
+
+    /** The status is FAILED once older commits than this are not saved. A full backup may take as long as its interval. */
+    long promisedMs() {
+        return hasLog()
+                ? 1000 * (Math.max(DEFAULT_LOG_SECONDS, logSeconds) + UPLOAD_SECONDS)
+                : 1000 * intervalSeconds + Math.max(1000 * intervalSeconds, ScheduleState.MAX_RETRY_MS);
+    }
+
     /** Returns this schedule as the successor of another one, which may be null. */
     BackupSchedule after(BackupSchedule before) {
         return before != null && before.directory.equals(directory) ? since(before.sinceMs) : this;
@@ -77,6 +99,16 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** Whether the log of another schedule, which may be null, goes on under this one. */
     boolean continuesLogOf(BackupSchedule before) {
         return hasLog() && before != null && before.directory.equals(directory) && before.sinceMs == sinceMs;
+    }
+
+    /** Paths that differ may lead to the same directory. */
+    boolean writesTo(String location) {
+        try {
+            return directory.equals(location) || BackupPaths.isSame(location, place());
+        } catch (IOException | SQLException e) {
+            // The check of the place reports this.
+            return false;
+        }
     }
 
     BackupPlace place() throws SQLException {

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.flotilladb.base.threads.Waits;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
@@ -48,13 +51,21 @@ public final class BackupScheduler implements BackupSchedules {
     private String lastFailure = "";
     private volatile Workers thread;
 
+    private final BackupWatch watch;
+
+    /** Whether any database has a schedule, or a setting that names a place. */
+    private volatile boolean isWatched;
+
+    private Workers.Task watching;
+
     public BackupScheduler(ScheduleHost host, BackupClock clock) {
         this.host = host;
         this.clock = clock;
+        this.watch = new BackupWatch(host, clock);
     }
 
     public BackupScheduler start() {
-        thread = new Workers("flotilla-backup-schedule", 1);
+        thread = new Workers("flotilla-backup-schedule", 2);
         thread.repeat(POLL_NS, this::pollOrLog);
         return this;
     }
@@ -72,6 +83,23 @@ public final class BackupScheduler implements BackupSchedules {
             }
         }
         return POLL_NS;
+    }
+
+    private long watchOrLog() {
+        try {
+            watch();
+        } catch (KeySpaceException e) {
+            // The other thread reports a cluster that does not answer.
+            LOG.debug("The state of the backups is unknown", e);
+        }
+        return POLL_NS;
+    }
+
+    /** Updates {@link #failingCount}. Tests call it instead of {@link #start}. */
+    void watch() {
+        if (isWatched && closed.getCount() > 0) {
+            watch.poll();
+        }
     }
 
     /** Takes the backups that are due. Tests call it instead of {@link #start}. */
@@ -94,7 +122,12 @@ public final class BackupScheduler implements BackupSchedules {
     private synchronized Map<Long, BackupSchedule> refresh() {
         long newest = host.keySpace().catalogEpoch(true);
         if (newest != epoch && closed.getCount() > 0) {
+            Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
             schedules = readSchedules(databases);
+            isWatched = !schedules.isEmpty() || hasSetting(names.keySet());
+            if (isWatched && watching == null && thread != null) {
+                watching = thread.repeat(0, this::watchOrLog);
+            }
             databases.forEach((id, database) -> database.runLog(
                     closed.getCount() > 0
                             && schedules.containsKey(id)
@@ -107,13 +140,22 @@ public final class BackupScheduler implements BackupSchedules {
         return schedules;
     }
 
+    private boolean hasSetting(Set<Long> ids) {
+        return !host.sources().orElse(Map.of()).isEmpty()
+                || new AutonomousTransactions(host.keySpace())
+                        .read(reader -> ids.stream()
+                                .anyMatch(id -> !BackupIntent.find(reader, id)
+                                        .location()
+                                        .isEmpty()));
+    }
+
     /** Does what the threads of the logs do at each interval. Tests call it instead of {@link #start}. */
     void pollLogs(boolean isLast) {
         forEach(refresh(), (database, schedule) -> database.storeChanges(schedule, isLast));
     }
 
     @Override
-    public void storeChanges(BooleanSupplier isLast) {
+    public boolean storeChanges(BooleanSupplier isLast) {
         try {
             if (closed.getCount() > 0 && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
                 CompletableFuture<?> stored = Workers.onOwnThread(
@@ -123,12 +165,14 @@ public final class BackupScheduler implements BackupSchedules {
                 }
                 stored.join();
             }
+            return closed.getCount() > 0;
         } catch (KeySpaceException | CompletionException e) {
             if (!schedules.isEmpty()) {
                 LOG.warn(
                         "The last changes are not in the log of the backups until the database is opened again: {}",
                         e.toString());
             }
+            return false;
         }
     }
 
@@ -136,16 +180,14 @@ public final class BackupScheduler implements BackupSchedules {
     private Map<Long, BackupSchedule> readSchedules(Map<Long, ScheduledDatabase> known) {
         KeySpace keySpace = host.keySpace();
         AutonomousTransactions transactions = new AutonomousTransactions(keySpace);
-        Map<Long, BackupSchedule> found = new HashMap<>();
+        Map<Long, BackupSchedule> found = new TreeMap<>();
         new DatabaseDirectory(keySpace).namesByNumber().forEach((id, name) -> {
             BackupSchedule schedule =
                     BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
             if (schedule != null) {
                 found.put(id, schedule);
                 known.computeIfAbsent(
-                        id,
-                        absent -> new ScheduledDatabase(
-                                BackupSource.of(keySpace, id, name, clock), host, clock.nanoTime()));
+                        id, absent -> new ScheduledDatabase(BackupSource.of(keySpace, id, name, clock), host, clock));
             }
         });
         return found;
@@ -153,19 +195,25 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public int failingCount() {
-        int count = (int)
-                databases.values().stream().filter(ScheduledDatabase::isFailing).count();
-        return count > 0 && host.hasTurn() ? count : 0;
+        return isWatched && host.hasTurn() ? watch.failingCount() : 0;
+    }
+
+    @Override
+    public boolean knowsLog() {
+        return schedules.values().stream().anyMatch(BackupSchedule::hasLog);
     }
 
     @Override
     public String checkPlace(long database, long backupMs) {
         BackupSchedule schedule = BackupSchedule.of(new AutonomousTransactions(host.keySpace())
                 .read(reader -> reader.get(CatalogKeys.backupSchedule(database))));
+        Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
         try {
             boolean isFound = schedule == null
                     || BackupErrors.converted(schedule.directory(), () -> {
                         AllowedPlaces.check(host.keySpace(), schedule.place(), host::allowedPlaces);
+                        BackupSource.of(host.keySpace(), database, names.getOrDefault(database, ""), clock)
+                                .requirePassphrase();
                         return BackupDirectory.reaches(BackupDirectory.members(schedule.place()), backupMs);
                     });
             return isFound
@@ -187,11 +235,22 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public List<LastFailure> takeLast(boolean acceptsVanished) {
+        return takeLast(schedule -> true, acceptsVanished);
+    }
+
+    @Override
+    public List<LastFailure> endLogs() {
+        return takeLast(BackupSchedule::hasLog, false);
+    }
+
+    private List<LastFailure> takeLast(Predicate<BackupSchedule> isWanted, boolean acceptsVanished) {
         Map<Long, ScheduledDatabase> all = new HashMap<>();
         List<LastFailure> failures = new ArrayList<>();
-        readSchedules(all)
-                .forEach((id, schedule) ->
-                        all.get(id).takeLast(schedule, acceptsVanished).ifPresent(failures::add));
+        readSchedules(all).forEach((id, schedule) -> {
+            if (isWanted.test(schedule)) {
+                all.get(id).takeLast(schedule, acceptsVanished).ifPresent(failures::add);
+            }
+        });
         return failures;
     }
 

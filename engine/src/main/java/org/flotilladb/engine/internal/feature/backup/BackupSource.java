@@ -1,12 +1,16 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RunMark;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * The database that a backup copies. A backup reads only keys, so it needs no mirror of the catalog.
@@ -57,6 +61,40 @@ record BackupSource(
     /** Null if there is none. */
     BackupSchedule schedule() {
         return BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
+    }
+
+    /** False once the database is dropped or replaced. */
+    boolean exists(KeyTransaction reader) {
+        return id != 0 && StoredNumber.of(reader.get(CatalogKeys.databaseByName(name))) == id;
+    }
+
+    BackupIntent intent() {
+        return transactions.read(reader -> BackupIntent.find(reader, id));
+    }
+
+    void changeIntent(UnaryOperator<BackupIntent> change) {
+        transactions.run(transaction -> {
+            if (exists(transaction)) {
+                BackupIntent.change(transaction, id, change);
+            }
+            return 0;
+        });
+    }
+
+    /** The name that a start without data would give the database. The files have it, so that this start recognizes them. */
+    String startName() {
+        String directory = transactions.keySpace().directory().isEmpty() ? "" : intent().directoryName();
+        return directory.isEmpty() ? name : directory;
+    }
+
+    /** Throws if this process would write plain files for a schedule that was encrypted. */
+    void requirePassphrase() {
+        if (!Passphrase.isGiven() && intent().isEncrypted()) {
+            throw BackupErrors.refused("The schedule of the database " + name + " is encrypted, but the process "
+                    + ProcessHandle.current().pid() + " has no passphrase: set " + Passphrase.VARIABLE
+                    + " for each process that opens the database. For backups without encryption,"
+                    + " CALL FLOTILLA_UNSCHEDULE_BACKUP(), and then set a schedule for another place.");
+        }
     }
 
     /** A mark for this moment. */

@@ -20,6 +20,7 @@ import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.feature.backup.file.DamagedBackupException;
 import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.Lease;
@@ -55,6 +56,9 @@ public final class FirstRestore implements BackupListener {
 
     private volatile boolean hasLostTurn;
 
+    /** Null unless the place was surveyed before the first attempt. */
+    private Succession.Survey survey;
+
     public FirstRestore(RestoreSource start, RestoreTarget target, BackupClock clock) {
         this.start = start;
         this.source = start.location();
@@ -67,6 +71,12 @@ public final class FirstRestore implements BackupListener {
                 ThreadLocalRandom.current().nextLong(),
                 JobRegistry.LEASE_NS,
                 clock.nanoTime());
+    }
+
+    /** Lets the restores of a cluster wait for their originals at the same time. */
+    FirstRestore after(Succession.Survey earlier) {
+        survey = earlier;
+        return this;
     }
 
     /** Returns when the database exists. Returns false if this call has created it empty, because the place is unused. */
@@ -85,6 +95,7 @@ public final class FirstRestore implements BackupListener {
                     throw e;
                 }
             } finally {
+                survey = null;
                 ended.countDown();
                 release();
             }
@@ -143,7 +154,8 @@ public final class FirstRestore implements BackupListener {
             return false;
         }
         try (backup) {
-            backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, start, false);
+            backup.restore(
+                    target, DatabaseBackups.DEFAULT_THREADS, this, new BackupRestore.Start(start, survey), false);
         }
         LOG.warn("Restored the new database {} from {}", target.database(), backup.describe());
         return true;
@@ -160,15 +172,10 @@ public final class FirstRestore implements BackupListener {
                         + " does not exist. Correct RESTORE_FROM, or end it with / if it names a new directory.");
             }
         }
-        if (!BackupDirectory.members(location.place()).isEmpty()) {
+        RunHistory history = new RunHistory(location.place());
+        if (history.backups().last() != null) {
             try {
-                RestorePoint newest = RestorePoint.at(location, null, 0);
-                if (!newest.note().isEmpty() && HistoryRule.MOVED_PLACE_IS_REFUSED.holds()) {
-                    throw BackupErrors.refused(
-                            newest.note() + " Start with that place. To go on without them: ./flotilla restore "
-                                    + location + " --choose " + Long.toHexString(newest.run()));
-                }
-                return BackupRestore.verify(newest, clock, this);
+                return BackupRestore.verify(choose(history), clock, this);
             } catch (DamagedBackupException e) {
                 throw BackupErrors.damaged(
                         e, "To start from an earlier state: ./flotilla restore " + location + " --choose TIME");
@@ -185,6 +192,17 @@ public final class FirstRestore implements BackupListener {
                     + ". Check the place and its volume. For a new database, start without RESTORE_REQUIRED.");
         }
         return null;
+    }
+
+    /** Returns the state that a start restores from a place with backups, or throws its refusal. The schedule checks its place with this. */
+    static RestorePoint choose(RunHistory history) throws IOException {
+        RestorePoint newest = RestorePoint.newest(history);
+        if (!newest.note().isEmpty() && HistoryRule.MOVED_PLACE_IS_REFUSED.holds()) {
+            throw BackupErrors.refused(
+                    newest.note() + " Start with that place. To go on without them: ./flotilla restore "
+                            + history.place() + " --choose " + Long.toHexString(newest.run()));
+        }
+        return newest;
     }
 
     private KeySpaceException notCreated(String reason) {

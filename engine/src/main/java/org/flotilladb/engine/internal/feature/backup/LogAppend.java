@@ -107,6 +107,7 @@ final class LogAppend implements Closeable {
                     "There is no backup in " + history.place() + " that the changes could follow: check its volume.");
         }
         seal = passphrase.sealAfter(history.backups().newest());
+        source.requirePassphrase();
         if ((seal != null) != recorded.isEncrypted()) {
             throw new KeySpaceException(FailureKind.NO_HISTORY, "The database has another encryption than its log.");
         }
@@ -162,7 +163,8 @@ final class LogAppend implements Closeable {
                     isUpgraded ? content : Content.COMMITS,
                     isUpgraded && isLast);
             file = name.in(history.place()).place().create(name.name());
-            var header = BackupFile.Header.ofLog(name, source.name(), new Lineage(before.identity(), 0, "", 0), seal);
+            var header =
+                    BackupFile.Header.ofLog(name, source.startName(), new Lineage(before.identity(), 0, "", 0), seal);
             out = new EntryWriter(file.content(), header, passphrase, Runnable::run);
         }
         for (KeyVersion version : held) {

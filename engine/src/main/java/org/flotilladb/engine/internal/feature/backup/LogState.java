@@ -4,6 +4,7 @@ import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.feature.backup.file.LogFile;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
@@ -49,6 +50,10 @@ record LogState(
 
     /** Also on a full disk, where the log holds the history. */
     void store(KeyTransaction transaction, long database) {
+        store(transaction, CatalogKeys.backupLogState(database));
+    }
+
+    void store(KeyTransaction transaction, byte[] key) {
         RowWriter out = new RowWriter();
         out.number(FORMAT);
         out.number(identity);
@@ -59,7 +64,7 @@ record LogState(
         out.text(error);
         out.number(sizeBytes);
         transaction.makesRoom();
-        transaction.put(CatalogKeys.backupLogState(database), out.toBytes());
+        transaction.put(key, out.toBytes());
     }
 
     /** Returns null if no log runs. */
@@ -70,7 +75,17 @@ record LogState(
     /** A new path may lead to the same files, and only the former log shows whether the directory is behind them. */
     static LogState findRunningOrFormer(KeyTransaction reader, long database) {
         LogState running = find(reader, database);
-        return running != null ? running : of(reader.get(CatalogKeys.formerLogState(database)));
+        return running != null ? running : findFormer(reader, database);
+    }
+
+    /** Returns null unless the schedule has had a log, and has no backup since its place has changed. */
+    static LogState findFormer(KeyTransaction reader, long database) {
+        return of(reader.get(CatalogKeys.formerLogState(database)));
+    }
+
+    boolean hasEndMark() {
+        LogFile last = LogFile.of(identity, lastName);
+        return last != null && last.isLast();
     }
 
     private static LogState of(byte[] stored) {

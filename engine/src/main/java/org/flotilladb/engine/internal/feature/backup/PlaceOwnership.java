@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -34,6 +35,9 @@ final class PlaceOwnership {
 
     /** A crash and an end each leave one. More of them come from a copy of the directory, which may still be running. */
     private static final int MAX_UNRECORDED_FILES = 2;
+
+    /** The marks of moves may form a circle. */
+    private static final int MAX_MOVES = 8;
 
     private final BackupSource source;
     private final AutonomousTransactions transactions;
@@ -119,8 +123,39 @@ final class PlaceOwnership {
         boolean isInvited = history.backups().newest() == null
                 ? !isWriter
                 : (BackupPaths.isSame(own.granted(), history.place()) && !isOfNeighbor(history))
-                        || (!isWriter && history.wasHandedTo(own.id()));
+                        || (!isWriter && (history.wasHandedTo(own.id()) || isVacant(own, history)));
         return isInvited ? Standing.INVITED : isWriter ? Standing.WRITER : Standing.STRANGER;
+    }
+
+    /** Whether the schedule names a place whose database was dropped, or has moved on and become this one. */
+    private boolean isVacant(DatabaseIdentity own, RunHistory history) throws IOException {
+        BackupSchedule schedule = source.schedule();
+        if (schedule == null || !BackupPaths.isSame(schedule.directory(), history.place())) {
+            return false;
+        }
+        BackupSchedule former = transactions.read(reader -> BackupSchedule.findFormer(reader, source.id()));
+        try {
+            RunHistory later = history;
+            for (int moves = 0; moves < MAX_MOVES; moves++) {
+                if (later.isDropped()) {
+                    return history.backups().newest().header().database().equals(source.name());
+                }
+                String next = later.movedTo();
+                if (next.isEmpty()) {
+                    break;
+                }
+                later = new RunHistory(BackupPaths.place(next));
+                if (former != null
+                        && former.writesTo(next)
+                        && later.writers().contains(own.id())
+                        && later.rivals(own.id()).isEmpty()) {
+                    return true;
+                }
+            }
+        } catch (IOException | SQLException e) {
+            LOG.debug("Cannot follow the moves from {}", history.place(), e);
+        }
+        return false;
     }
 
     private boolean mayWrite(DatabaseIdentity own, RunHistory history) throws IOException {
@@ -234,7 +269,7 @@ final class PlaceOwnership {
             String name = history.backups().newest().header().database();
             throw refusal(
                     history,
-                    name.equals(source.name())
+                    name.equals(source.startName())
                             ? "it belongs to another database with this name, the run "
                                     + Long.toHexString(
                                             history.writers().iterator().next())

@@ -4,11 +4,8 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
-import java.util.Arrays;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
-import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -17,7 +14,6 @@ import org.flotilladb.engine.internal.job.ScheduleInterval;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.session.SqlFunctions;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.tools.SimpleResultSet;
 
@@ -63,7 +59,7 @@ public final class ScheduleFunctions {
             return null;
         });
         BackupSchedule before = BackupSource.of(database).schedule();
-        store(BackupSource.of(database), schedule::after);
+        ScheduleChange.store(BackupSource.of(database), schedule::after);
         boolean moves = before != null && !before.directory().equals(schedule.directory());
         return "The database " + database.name() + " is backed up " + schedule.describe() + "."
                 + (moves ? " Change BACKUPS or RESTORE_FROM, too, if it names " + before.directory() + "." : "");
@@ -72,7 +68,7 @@ public final class ScheduleFunctions {
     /** {@code CALL FLOTILLA_UNSCHEDULE_BACKUP()}. */
     public static String unschedule(Connection connection) throws SQLException {
         FlotillaDatabase database = administered(connection);
-        store(BackupSource.of(database), before -> null);
+        ScheduleChange.store(BackupSource.of(database), before -> null);
         return "The database " + database.name() + " has no schedule for backups. Its backups remain.";
     }
 
@@ -85,7 +81,7 @@ public final class ScheduleFunctions {
             return null;
         });
         // The schedule gets a new start time, so it deletes no backup of the former owner.
-        store(
+        ScheduleChange.store(
                 BackupSource.of(database),
                 before -> before != null && before.directory().equals(place.toString())
                         ? before.since(Math.max(System.currentTimeMillis(), before.sinceMs() + 1))
@@ -99,52 +95,6 @@ public final class ScheduleFunctions {
         return BackupErrors.converted(null, () -> {
             BatchThread.checkAdmin(session);
             return CatalogMirror.of(session).owner();
-        });
-    }
-
-    /** @param change receives and returns null for no schedule */
-    static void store(BackupSource database, UnaryOperator<BackupSchedule> change) throws SQLException {
-        byte[] key = CatalogKeys.backupSchedule(database.id());
-        BackupErrors.converted(null, () -> {
-            long endedLogs = database.transactions().run(transaction -> {
-                byte[] before = transaction.get(key);
-                BackupSchedule former = BackupSchedule.of(before);
-                BackupSchedule wanted = change.apply(former);
-                byte[] schedule = wanted == null ? null : wanted.toBytes();
-                if (!Arrays.equals(before, schedule)) {
-                    // A new schedule begins with a backup, which shows whether it works.
-                    byte[] stateKey = CatalogKeys.backupScheduleState(database.id());
-                    ScheduleState state = ScheduleState.of(transaction.get(stateKey));
-                    boolean leaves = former != null
-                            && (wanted == null || !wanted.directory().equals(former.directory()))
-                            && (state.backupMs() != 0 || state.formerPlace().isEmpty());
-                    transaction.put(
-                            stateKey,
-                            ScheduleState.NEW
-                                    .tidied("", leaves ? former.directory() : state.formerPlace())
-                                    .toBytes());
-                    if (schedule == null) {
-                        transaction.delete(key);
-                    } else {
-                        transaction.put(key, schedule);
-                    }
-                }
-                if (former == null || !former.hasLog() || (wanted != null && wanted.continuesLogOf(former))) {
-                    return 0;
-                }
-                byte[] log = transaction.get(CatalogKeys.backupLogState(database.id()));
-                if (wanted != null && log != null) {
-                    transaction.put(CatalogKeys.formerLogState(database.id()), log);
-                }
-                transaction.delete(CatalogKeys.backupLogState(database.id()));
-                return 1;
-            });
-            if (endedLogs > 0) {
-                database.transactions().keySpace().releaseHolds(CatalogKeys.backupLogState(database.id()));
-            }
-            // Also without a change: an earlier call may have failed after its commit.
-            database.transactions().keySpace().raiseCatalogEpoch();
-            return null;
         });
     }
 
@@ -169,22 +119,29 @@ public final class ScheduleFunctions {
             boolean seesAll = own.keySpace().isProtected()
                     ? own.name().equals(DatabaseDirectory.MAIN)
                     : names.keySet().stream().allMatch(id -> id >= own.id());
-            return own.transactions().read(reader -> {
-                (seesAll ? names : Map.of(own.id(), own.name()))
-                        .forEach((id, name) -> addRow(result, reader, id, name));
-                return result;
-            });
+            // The nodes of a protected cluster may refuse the keys of other databases.
+            Map<Long, String> compared =
+                    seesAll || !own.keySpace().isProtected() || own.keySpace().servesSessions()
+                            ? names
+                            : Map.of(own.id(), own.name());
+            own.transactions()
+                    .read(reader -> ScheduleStatus.ofAll(reader, compared.keySet(), System.currentTimeMillis()))
+                    .forEach((id, status) -> {
+                        if (seesAll || id == own.id()) {
+                            addRow(result, names.get(id), status);
+                        }
+                    });
+            return result;
         });
     }
 
-    private static void addRow(SimpleResultSet result, KeyTransaction reader, long database, String name) {
-        ScheduleStatus.of(reader, database)
-                .ifPresent(status -> result.addRow(
-                        name,
-                        status.schedule(),
-                        status.hasFailed() ? "FAILED" : status.hasBackup() ? "DONE" : "NONE",
-                        status.hasBackup() ? status.ageMs() / 1000 : null,
-                        status.message(),
-                        status.hasBackup() ? status.unsavedMs() / 1000 : null));
+    private static void addRow(SimpleResultSet result, String name, ScheduleStatus status) {
+        result.addRow(
+                name,
+                status.hasSchedule() ? status.schedule() : "none",
+                status.hasFailed() ? "FAILED" : status.hasBackup() ? "DONE" : "NONE",
+                status.hasBackup() ? status.ageMs() / 1000 : null,
+                status.message(),
+                status.hasBackup() ? status.unsavedMs() / 1000 : null);
     }
 }

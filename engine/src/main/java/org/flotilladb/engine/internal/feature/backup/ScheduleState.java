@@ -62,6 +62,16 @@ record ScheduleState(
         return new ScheduleState(job, backupMs, failedMs, result, found, sizeBytes, warning, formerPlace);
     }
 
+    /** Makes a backup due, because a start would not accept the last one. */
+    ScheduleState withoutBackup() {
+        return new ScheduleState(job, 0, 0, "", "", sizeBytes, warning, formerPlace);
+    }
+
+    /** Earlier releases have recorded this only in the text. */
+    boolean hasEncryptedBackup() {
+        return result.endsWith(", encrypted");
+    }
+
     ScheduleState tidied(String nextWarning, String unmarkedPlace) {
         return new ScheduleState(job, backupMs, failedMs, result, problem, sizeBytes, nextWarning, unmarkedPlace);
     }

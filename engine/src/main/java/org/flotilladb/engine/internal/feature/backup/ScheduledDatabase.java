@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -15,13 +17,17 @@ import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
 import org.flotilladb.engine.internal.feature.backup.file.BackupRetention;
 import org.flotilladb.engine.internal.feature.backup.file.BackupSeries;
 import org.flotilladb.engine.internal.feature.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.feature.backup.file.LogFile;
+import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.file.RunMark;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.feature.backup.place.DirectoryPlace;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.keyspace.KeyHistory;
@@ -42,6 +48,9 @@ final class ScheduledDatabase {
     /** Providers charge for each request. */
     private static final long CHECK_BUCKET_MS = 30_000;
 
+    private static final int CHECKED_FILES = 200;
+    private static final int CHECKED_BUCKET_FILES = 3;
+
     /** A long history has thousands of files to list, so checks take at most this part of the time. */
     private static final int CHECK_TIME_DIVISOR = 20;
 
@@ -54,14 +63,15 @@ final class ScheduledDatabase {
     private final BackupSource source;
     private final ScheduleHost host;
     private final LongSupplier nowMs;
-    private final LongSupplier nanoTime;
+    private final BackupClock clock;
     private final byte[] stateKey;
     private volatile boolean closed;
-    private volatile boolean isFailing;
     private long checkedMs;
     private long checkPauseMs;
     private long tidiedMs;
     private BackupSchedule checkedSchedule;
+    private long formerTriedMs;
+    private int nextFile;
 
     /** Up to which an overtaken run is known to have no commits. */
     private long quietTs;
@@ -72,21 +82,16 @@ final class ScheduledDatabase {
     /** Null while the schedule has none. */
     private volatile BackupLog log;
 
-    ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nanoTime) {
+    ScheduledDatabase(BackupSource source, ScheduleHost host, BackupClock clock) {
         this.host = host;
         this.source = source;
         this.nowMs = source.nowMs();
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.stateKey = CatalogKeys.backupScheduleState(source.id());
     }
 
     private ScheduleState state(KeyTransaction transaction) {
         return ScheduleState.of(transaction.get(stateKey));
-    }
-
-    boolean isFailing() {
-        BackupLog running = log;
-        return isFailing || (running != null && running.isFailing());
     }
 
     /** Starts or ends the log. */
@@ -133,7 +138,6 @@ final class ScheduledDatabase {
 
     private void backUpOrCheck(BackupSchedule schedule) {
         ScheduleState state = source.transactions().read(this::state);
-        isFailing = state.hasFailed();
         boolean isCheckDue =
                 !schedule.equals(checkedSchedule) || Math.abs(nowMs.getAsLong() - checkedMs) >= checkPauseMs;
         boolean isBackupDue =
@@ -142,16 +146,21 @@ final class ScheduledDatabase {
             return;
         }
         SavedSettings.save(source);
+        if (Passphrase.isGiven() || state.hasEncryptedBackup()) {
+            source.changeIntent(intent -> intent.encrypted(true));
+        }
         if (!schedule.equals(checkedSchedule) || Math.abs(nowMs.getAsLong() - tidiedMs) >= ScheduleState.MAX_RETRY_MS) {
             recordCheck(state, tidy(schedule, state, !state.warning().isEmpty(), false));
             state = source.transactions().read(this::state);
         }
-        long beganNs = nanoTime.getAsLong();
+        long beganNs = clock.nanoTime().getAsLong();
         ScheduleState checked = checkPlace(schedule, state, isBackupDue);
         long usualMs = BackupPaths.isBucket(schedule.directory()) && !checked.hasFailed()
                 ? CHECK_BUCKET_MS
                 : CHECK_DIRECTORY_MS;
-        long tookMs = checked.hasFailed() ? 0 : TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - beganNs);
+        long tookMs = checked.hasFailed()
+                ? 0
+                : TimeUnit.NANOSECONDS.toMillis(clock.nanoTime().getAsLong() - beganNs);
         checkPauseMs = Math.min(ScheduleState.MAX_RETRY_MS, Math.max(usualMs, CHECK_TIME_DIVISOR * tookMs));
         checkedMs = nowMs.getAsLong();
         checkedSchedule = schedule;
@@ -160,6 +169,50 @@ final class ScheduledDatabase {
         } else {
             recordCheck(state, checked);
         }
+        backUpToFormerPlace(schedule);
+    }
+
+    /** While a move fails, the former place gets the backups of a schedule without a log. {@link BackupLog} does the same for a log. */
+    private void backUpToFormerPlace(BackupSchedule schedule) {
+        BackupSchedule former = formerSchedule();
+        if (former == null || (former.hasLog() && schedule.hasLog())) {
+            return;
+        }
+        long intervalMs = 1000 * former.intervalSeconds();
+        if (Math.abs(nowMs.getAsLong() - formerTriedMs) < Math.min(intervalMs, ScheduleState.MAX_RETRY_MS)) {
+            return;
+        }
+        formerTriedMs = nowMs.getAsLong();
+        try {
+            BackupErrors.converted(former.directory(), () -> {
+                BackupSeries.Backup last = requireFormerPlace(former)
+                        .lastBackup(source.ownership(false).identity().id());
+                if (last == null || Math.abs(nowMs.getAsLong() - last.timeMs()) >= intervalMs) {
+                    write(former, null);
+                    deleteOld(
+                            former,
+                            new RunHistory(former.place()),
+                            source.ownership(false).identity().id());
+                }
+                return null;
+            });
+        } catch (SQLException e) {
+            LOG.warn("The former place of the database {} gets no backup either: {}", source.name(), e.getMessage());
+        }
+    }
+
+    private BackupSchedule formerSchedule() {
+        return source.transactions().read(reader -> BackupSchedule.findFormer(reader, source.id()));
+    }
+
+    private RunHistory requireFormerPlace(BackupSchedule former) throws IOException, SQLException {
+        AllowedPlaces.check(host.keySpace(), former.place(), host::allowedPlaces);
+        RunHistory history = new RunHistory(former.place());
+        if (history.backups().newest() == null) {
+            throw BackupErrors.refused("There is no backup in " + former.directory() + ".");
+        }
+        source.ownership(true).require(history, false);
+        return history;
     }
 
     /** A restore should not read more changes than the database has data. */
@@ -184,7 +237,7 @@ final class ScheduledDatabase {
                                     + " database lacks, and a start without data restores that run. If this is an old directory,"
                                     + " close it. If it is the right one: " + RunHistory.takeOverCall(history.place()));
                 }
-                return isBackupDue || state.failedMs() != 0 ? state.checked("") : checkFiles(history, state);
+                return isBackupDue || state.failedMs() != 0 ? state.checked("") : checkFiles(schedule, history, state);
             });
         } catch (SQLException | RuntimeException | Error e) {
             return state.checked(e instanceof SQLException ? e.getMessage() : e.toString());
@@ -221,8 +274,9 @@ final class ScheduledDatabase {
         }
     }
 
-    /** Checks that a restore would return this database. */
-    private ScheduleState checkFiles(RunHistory history, ScheduleState state) throws IOException {
+    /** Checks that a start without data would restore this database, with the decision of that start. */
+    private ScheduleState checkFiles(BackupSchedule schedule, RunHistory history, ScheduleState state)
+            throws IOException {
         long own = source.ownership(false).identity().id();
         // The backups of commit 71d5b55e have no run.
         long run = history.writers().equals(Set.of(0L)) ? 0 : own;
@@ -233,17 +287,39 @@ final class ScheduledDatabase {
                 && backups.newest().path().equals(backups.last())
                 && BackupDirectory.reaches(backups.members(), state.backupMs())) {
             try {
-                RestorePoint unused = RestorePoint.endOf(history, run);
-                return state.checked(
-                        rivalry.isEmpty()
-                                ? host.checkAtOtherNodes(source.id(), state.backupMs())
-                                : "This is the run " + Long.toHexString(run) + ". " + rivalry);
+                RestorePoint point = RestorePoint.endOf(history, run);
+                if (!rivalry.isEmpty()) {
+                    return state.checked("This is the run " + Long.toHexString(run) + ". " + rivalry);
+                }
+                // Another run without rivals has the same commits.
+                boolean isChosen = FirstRestore.choose(history).run() == run;
+                checkSomeFiles(point);
+                if (isChosen && !point.isOf(source.startName())) {
+                    return state.withoutBackup();
+                }
+                return state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()));
             } catch (DamagedBackupException e) {
                 loss = e.getMessage();
             }
         }
         return state.failed(
                 nowMs.getAsLong(), (rivalry + " " + loss + " The next backup follows within five minutes.").strip());
+    }
+
+    /** Reads the headers and trailers of the log in turns, because it has thousands of files. */
+    private void checkSomeFiles(RestorePoint point) throws IOException {
+        List<LogFile> files = point.log().stream()
+                .filter(file -> file.content() != LogFile.Content.EMPTY)
+                .toList();
+        int count = point.place() instanceof DirectoryPlace ? CHECKED_FILES : CHECKED_BUCKET_FILES;
+        for (int i = 0; i < Math.min(count, files.size()); i++) {
+            nextFile = (nextFile + 1) % files.size();
+            try {
+                BackupFile.read(files.get(nextFile).in(point.place()));
+            } catch (NoSuchFileException e) {
+                // The next listing shows whether a restore needs it.
+            }
+        }
     }
 
     private void recordCheck(ScheduleState before, ScheduleState after) {
@@ -266,8 +342,7 @@ final class ScheduledDatabase {
     }
 
     private void report(ScheduleState state) {
-        isFailing = state.hasFailed();
-        if (isFailing) {
+        if (state.hasFailed()) {
             LOG.error("The scheduled backup of the database {} has failed: {}", source.name(), state.message());
         }
     }
@@ -283,6 +358,7 @@ final class ScheduledDatabase {
                     + " wrote them. Mount it again, or set a schedule for another place. To use it as it is: "
                     + RunHistory.takeOverCall(place));
         }
+        source.requirePassphrase();
         lastRun = source.ownership(isFrozen).require(history, true).identity();
         return history;
     }
@@ -339,7 +415,13 @@ final class ScheduledDatabase {
             after = after.failed(nowMs.getAsLong(), e instanceof SQLException ? e.getMessage() : e.toString());
         }
         report(after);
+        boolean hasMoved = after.failedMs() == 0 && formerSchedule() != null;
         end(job, after, newLog);
+        if (hasMoved) {
+            // The former place has the commits since the start of the backup, so the new one gets them before the mark.
+            Optional.ofNullable(log).ifPresent(running -> running.follow(false));
+            host.keySpace().releaseHolds(CatalogKeys.formerLogState(source.id()));
+        }
         if (after.failedMs() == 0) {
             recordCheck(after, tidy(schedule, after, true, false));
         }
@@ -371,13 +453,8 @@ final class ScheduledDatabase {
         }
         try {
             BackupErrors.converted(schedule.directory(), () -> {
-                RunHistory history = deletes ? requirePlace(schedule, state, isFrozen) : null;
-                if (deletes
-                        && history.writers().contains(run)
-                        && history.rivals(run).isEmpty()) {
-
-                    new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs())
-                            .deleteOld(history);
+                if (deletes) {
+                    deleteOld(schedule, requirePlace(schedule, state, isFrozen), run);
                 }
                 return null;
             });
@@ -385,6 +462,12 @@ final class ScheduledDatabase {
             warning += " Old files are not deleted yet. " + e.getMessage();
         }
         return state.tidied(warning.strip(), former);
+    }
+
+    private static void deleteOld(BackupSchedule schedule, RunHistory history, long run) throws IOException {
+        if (history.writers().contains(run) && history.rivals(run).isEmpty()) {
+            new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs()).deleteOld(history);
+        }
     }
 
     /** Returns false while the former place has vanished, because it may return. */
@@ -418,13 +501,16 @@ final class ScheduledDatabase {
                     schedule.directory(),
                     () -> requirePlace(schedule, acceptsVanished ? ScheduleState.NEW : state, true));
             // After a failure the log may lack a file, or its backup.
-            if (state.failedMs() != 0 || history.backups().last() == null || !new BackupLog(source, host).endFrozen()) {
+            if (state.failedMs() != 0
+                    || history.backups().last() == null
+                    || !new BackupLog(source, host).endFrozen(false)) {
                 after = state.succeeded(write(schedule, null));
             }
         } catch (SQLException e) {
             boolean isRefused = FailureKind.REFUSED.sqlState().equals(e.getSQLState())
                     || e.getErrorCode() == ErrorCode.ACCESS_DENIED_TO_CLASS_1;
-            return Optional.of(new BackupSchedules.LastFailure(e.getMessage(), state.backupMs() != 0 && !isRefused));
+            return Optional.of(new BackupSchedules.LastFailure(
+                    e.getMessage() + endInFormerPlace(), state.backupMs() != 0 && !isRefused));
         }
         // A process that ends has no time for the thousands of files of a log.
         String warning = tidy(schedule, after, !schedule.hasLog(), true).warning();
@@ -432,6 +518,23 @@ final class ScheduledDatabase {
             LOG.warn("The backups of the database {} have a warning: {}", source.name(), warning);
         }
         return Optional.empty();
+    }
+
+    /** Returns a sentence for the message of a last backup that has failed; empty unless the schedule is moving. */
+    private String endInFormerPlace() {
+        BackupSchedule former = formerSchedule();
+        if (former == null) {
+            return "";
+        }
+        try {
+            BackupErrors.converted(former.directory(), () -> requireFormerPlace(former));
+            if (!new BackupLog(source, host).endFrozen(true)) {
+                write(former, null);
+            }
+            return " The former place " + former.directory() + " has all commits.";
+        } catch (SQLException e) {
+            return " The former place has failed, too. " + e.getMessage();
+        }
     }
 
     /**
@@ -444,6 +547,10 @@ final class ScheduledDatabase {
             transaction.makesRoom();
             if (state(transaction).job() == job.id()) {
                 transaction.put(stateKey, after.toBytes());
+                if (after.failedMs() == 0) {
+                    transaction.delete(CatalogKeys.formerLogState(source.id()));
+                    transaction.delete(CatalogKeys.formerSchedule(source.id()));
+                }
                 if (newLog != null) {
                     Objects.requireNonNullElse(LogState.find(transaction, source.id()), newLog)
                             .withSize(0)
@@ -452,7 +559,6 @@ final class ScheduledDatabase {
             }
             try {
                 if (after.failedMs() == 0) {
-                    transaction.delete(CatalogKeys.formerLogState(source.id()));
                     job.finish(transaction);
                 } else {
                     job.fail(transaction, after.result(), false);

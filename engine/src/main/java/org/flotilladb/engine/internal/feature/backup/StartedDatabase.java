@@ -1,14 +1,18 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Set;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreSource.Mode;
 import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
@@ -21,21 +25,39 @@ public final class StartedDatabase {
     private final RestoreSource start;
     private final BackupSource database;
 
-    private StartedDatabase(RestoreSource start, KeySpace keySpace, String name, BackupClock clock) {
+    private StartedDatabase(RestoreSource start, BackupSource database) {
         this.start = start;
-        this.database = BackupSource.of(keySpace, new DatabaseDirectory(keySpace).number(name), name, clock);
+        this.database = database;
     }
 
     /** Returns a warning, or null. */
     public static String start(RestoreSource source, RestoreTarget target, BackupClock clock) throws SQLException {
-        boolean isEmpty = !new FirstRestore(source, target, clock).run();
-        String warning = BackupErrors.converted(
-                source.location(),
-                () -> new StartedDatabase(source, target.keySpace(), target.database(), clock).apply());
+        return start(source, target, clock, null);
+    }
+
+    /** @param survey may be null */
+    static String start(RestoreSource source, RestoreTarget target, BackupClock clock, Succession.Survey survey)
+            throws SQLException {
+        boolean isEmpty = !new FirstRestore(source, target, clock).after(survey).run();
+        String warning = BackupErrors.converted(source.location(), () -> {
+            long number = new DatabaseDirectory(target.keySpace()).number(target.database());
+            StartedDatabase started =
+                    new StartedDatabase(source, BackupSource.of(target.keySpace(), number, target.database(), clock));
+            return started.apply(started.checkNotMissed());
+        });
         if (warning == null && isEmpty) {
             warning = "The database " + target.database() + " is new and empty, because there is no backup in "
                     + BackupPaths.place(source.location()) + ".";
         }
+        return logged(warning);
+    }
+
+    /** Applies the source to a database that exists, whatever its place has. The schedule reports a place of another database. */
+    static void adopt(RestoreSource source, BackupSource database) throws SQLException {
+        logged(BackupErrors.converted(source.location(), () -> new StartedDatabase(source, database).apply(null)));
+    }
+
+    private static String logged(String warning) {
         if (warning != null) {
             // A connection pool discards the warnings of its connections.
             LoggerFactory.getLogger(StartedDatabase.class).warn("{}", warning);
@@ -43,11 +65,51 @@ public final class StartedDatabase {
         return warning;
     }
 
-    private String apply() throws IOException, SQLException {
+    /** For the process that has opened a directory, before it applies its own settings. Those of the former process have ended with it. */
+    public static void reopen(KeySpace keySpace, BackupClock clock) {
+        Set<Long> databases = new DatabaseDirectory(keySpace).namesByNumber().keySet();
+        new AutonomousTransactions(keySpace).run(transaction -> {
+            for (long id : databases) {
+                BackupIntent.change(transaction, id, BackupIntent::withoutSetting);
+                LogState log = LogState.find(transaction, id);
+                if (log != null && log.hasEndMark() && log.error().isEmpty()) {
+                    // A closed database has no commits, so its log is not overdue.
+                    log.continued(log.upToTs(), log.lastName(), clock.nowMs().getAsLong())
+                            .store(transaction, id);
+                }
+            }
+            return 0;
+        });
+    }
+
+    /** Records where a start with this setting looks, in the words of the schedule if that writes there. */
+    static BackupIntent naming(BackupIntent intent, RestoreSource source, BackupSchedule schedule) {
+        String location = source.location().replaceFirst("(?<=.)/\\z", "");
+        return intent.naming(
+                schedule != null && schedule.writesTo(location) ? schedule.directory() : location, source.mode());
+    }
+
+    private String apply(String missed) throws IOException, SQLException {
+        String warning = applyToSchedule(missed);
+        KeySpace keySpace = database.transactions().keySpace();
+        BackupSchedule schedule = database.schedule();
+        boolean writesThere = schedule != null && schedule.writesTo(start.location());
+        String directory = keySpace.directory().isEmpty()
+                ? ""
+                : Path.of(keySpace.directory()).getFileName().toString();
+        database.changeIntent(before -> {
+            BackupIntent intent = before.encrypted(before.isEncrypted() || (writesThere && Passphrase.isGiven()));
+            return keySpace.isGuest() && !intent.location().isEmpty()
+                    ? intent
+                    : naming(intent, start, schedule).inDirectory(directory);
+        });
+        return warning;
+    }
+
+    private String applyToSchedule(String missed) throws IOException, SQLException {
         BackupPlace place = BackupPaths.place(start.location());
         BackupSchedule schedule = database.schedule();
         boolean writesThere = schedule != null && schedule.place().isSameAs(place);
-        String missed = checkNotMissed();
         // With AUTO_SERVER, a tool in another working directory must not change the backups of the running application.
         boolean isGuest = database.transactions().keySpace().isGuest();
         if (isGuest && schedule != null && (!writesThere || start.mode() == Mode.COPY)) {
@@ -58,7 +120,7 @@ public final class StartedDatabase {
                     + " have ended, and its scheduled statements are paused.";
         } else if (start.mode() == Mode.HOME && !writesThere) {
             long nowMs = database.nowMs().getAsLong();
-            ScheduleFunctions.store(
+            ScheduleChange.store(
                     database,
                     before -> before == null
                             ? BackupSchedule.byDefault(place, nowMs)
@@ -67,12 +129,13 @@ public final class StartedDatabase {
         if (missed != null || schedule == null || start.mode() == Mode.COPY) {
             return missed;
         } else if (writesThere) {
-            return database.transactions()
-                    .read(reader -> ScheduleStatus.of(reader, database.id()))
-                    .filter(ScheduleStatus::hasFailed)
-                    .map(status -> "The backups of " + database.name() + " have failed at their last attempt. "
-                            + status.message())
-                    .orElse(null);
+            ScheduleStatus status = database.transactions()
+                    .read(reader -> ScheduleStatus.ofAll(
+                            reader, Set.of(database.id()), database.nowMs().getAsLong()))
+                    .get(database.id());
+            return status != null && status.hasError()
+                    ? "The backups of " + database.name() + " have failed at their last attempt. " + status.message()
+                    : null;
         }
         return start.mode() == Mode.HOME
                 ? "The backups of " + database.name() + " move from " + schedule.directory() + " to " + place
@@ -87,7 +150,7 @@ public final class StartedDatabase {
         boolean wasCopy = database.transactions().read(reader -> reader.get(key)) != null;
         boolean becomesCopy = start.mode() == Mode.COPY && (writesThere || !wasCopy);
         if (becomesCopy) {
-            ScheduleFunctions.store(database, before -> null);
+            ScheduleChange.store(database, before -> null);
             database.ownership(false).change((transaction, identity) -> {
                 transaction.put(key, StoredNumber.toBytes(1));
                 if (!wasCopy) {

@@ -54,10 +54,9 @@ final class Succession {
     /** The database with the name of the target, or null. */
     private final BackupSource former;
 
-    /** The runs that had not ended before the load; null if the new database cannot be the successor. */
-    private final Map<Long, Long> openEnds;
+    /** From before the load; null if the new database cannot be the successor. */
+    private final Survey survey;
 
-    private final long surveyedNs;
     private final boolean hasSameName;
 
     /** The original has stored more since the restore has chosen its state, and has ended. */
@@ -71,11 +70,24 @@ final class Succession {
         }
     }
 
+    /**
+     * What a place has shown at a moment. The wait for a silent original counts from there.
+     *
+     * @param openEnds the runs that had not ended, each with its end
+     */
+    record Survey(Map<Long, Long> openEnds, long takenNs) {
+        static Survey of(RunHistory history, BackupClock clock) throws IOException {
+            return new Survey(history.openEnds(), clock.nanoTime().getAsLong());
+        }
+    }
+
+    /** @param earlier of this place; may be null */
     Succession(
             RestorePoint point,
             RestoredValues values,
             RestoreTarget target,
             Mode mode,
+            Survey earlier,
             BackupClock clock,
             BackupListener listener)
             throws IOException {
@@ -87,20 +99,18 @@ final class Succession {
         this.listener = listener;
         long number = new DatabaseDirectory(target.keySpace()).number(target.database());
         this.former = number == 0 ? null : BackupSource.of(target.keySpace(), number, target.database(), clock);
-        String original = point.chain().newest().header().database();
-        this.hasSameName = original.equals(target.database());
+        this.hasSameName = point.isOf(target.database());
         if (mode == Mode.HOME && !hasSameName) {
-            throw BackupErrors.refused(
-                    point.place() + " has the backups of the database " + original + ", not of " + target.database()
-                            + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
+            throw BackupErrors.refused(point.place() + " has the backups of the database " + point.database()
+                    + ", not of " + target.database()
+                    + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
         }
-        this.openEnds = mode != Mode.COPY && point.isInHistory() && hasSameName ? survey() : null;
-        this.surveyedNs = clock.nanoTime().getAsLong();
+        this.survey = mode != Mode.COPY && point.isInHistory() && hasSameName ? survey(earlier) : null;
     }
 
-    private Map<Long, Long> survey() throws IOException {
+    private Survey survey(Survey earlier) throws IOException {
         try {
-            return new RunHistory(point.place()).openEnds();
+            return earlier != null ? earlier : Survey.of(new RunHistory(point.place()), clock);
         } catch (IOException e) {
             if (mode == Mode.HOME || !point.log().isEmpty()) {
                 throw e;
@@ -140,12 +150,12 @@ final class Succession {
         long patienceNs = values.schedule() == null || !HistoryRule.PARENT_IS_SILENT.holds()
                 ? 0
                 : 1_000_000 * values.schedule().patienceMs();
-        while (openEnds != null) {
-            boolean hasWaited = clock.nanoTime().getAsLong() - surveyedNs >= patienceNs;
+        while (survey != null) {
+            boolean hasWaited = clock.nanoTime().getAsLong() - survey.takenNs >= patienceNs;
             RunHistory history = new RunHistory(point.place());
             Map<Long, Long> open = history.openEnds();
             boolean isNewest = history.isNewest(point.run(), point.timestamp());
-            boolean isSilent = openEnds.entrySet().containsAll(open.entrySet());
+            boolean isSilent = survey.openEnds.entrySet().containsAll(open.entrySet());
             if (!isNewest && !wasNewest) {
                 break;
             } else if (!isSilent && patienceNs > 0) {
@@ -247,7 +257,12 @@ final class Succession {
         }
         DatabaseIdentity identity = DatabaseIdentity.restoredFrom(base, target);
         Claim claim = claim(restored, identity.id(), inheritance.mark(), schedule);
+        BackupIntent intent = (former == null ? BackupIntent.NONE : former.intent())
+                .scheduledAt(clock.nowMs().getAsLong());
+        boolean encrypts = intent.isEncrypted()
+                || (inheritance.countsBackup() && base.info().isEncrypted());
         staged.publish(transaction -> {
+            BackupIntent.change(transaction, id, none -> intent.encrypted(encrypts));
             transaction.put(
                     CatalogKeys.identity(id), identity.withRights(claim, "").toBytes());
             transaction.delete(CatalogKeys.backupSchedule(id));

@@ -221,8 +221,24 @@ class BackupScheduleTest {
             run(copy, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', 1)");
         }
         process().poll();
-        check(session, "SELECT DATABASE_NAME, STATE FROM FLOTILLA_BACKUP_STATUS()", "other,FAILED");
+        check(session, "SELECT DATABASE_NAME, STATE FROM FLOTILLA_BACKUP_STATUS()", "main,FAILED;other,FAILED");
         assertEquals(List.of(1), numbers());
+    }
+
+    @Test
+    void databaseWithoutBackupsFailsBesideOneWithBackupsOnceItHasData() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        try (SqlDatabase database = SqlDatabases.open(source.cluster.process(), "shop", Map.of());
+                SqlSession shop = database.connect(SqlFixture.USER, "secret".toCharArray(), Map.of())) {
+            check(session, STATE, "DONE");
+            run(shop, "CREATE TABLE ORDERS(ID INT)");
+            check(session, "SELECT DATABASE_NAME, STATE FROM FLOTILLA_BACKUP_STATUS()", "main,DONE;shop,FAILED");
+            checkFailure(shop, "has no backups");
+        }
+        process.watch();
+        assertEquals(1, process.failingCount());
+        assertEquals(1, BackgroundWork.of(source.cluster.process()).failedSchedules());
     }
 
     @Test

@@ -357,6 +357,8 @@ final class OperatorStory {
         production.schedule(place, KEEP, INTERVAL_MS / 1000);
         tick();
         assertTrue(refusedStart(former).contains(place));
+        assertTrue(production.status().message().contains("would look in " + former));
+        production.start(place, Mode.HOME);
         moments.clear();
     }
 

@@ -25,7 +25,7 @@ public final class Passphrase {
     public static final Passphrase NONE = new Passphrase(List.of());
 
     private static final String PROPERTY = "flotilla.backup_passphrase";
-    private static final String VARIABLE = "FLOTILLA_BACKUP_PASSPHRASE";
+    public static final String VARIABLE = "FLOTILLA_BACKUP_PASSPHRASE";
 
     /** The number that the Password Storage Cheat Sheet of OWASP gives for PBKDF2 with SHA-256. */
     private static final int ITERATIONS = 600_000;
@@ -72,6 +72,11 @@ public final class Passphrase {
                 .map(form -> Normalizer.normalize(form.strip(), Normalizer.Form.NFC))
                 .distinct()
                 .toList());
+    }
+
+    /** Whether this process has one, be it right or wrong. */
+    public static boolean isGiven() {
+        return System.getProperty(PROPERTY) != null || System.getenv(VARIABLE) != null;
     }
 
     /** Returns that of the system property or the environment, or {@link #NONE}. */

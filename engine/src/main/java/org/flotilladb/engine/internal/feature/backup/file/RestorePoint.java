@@ -25,12 +25,16 @@ public record RestorePoint(BackupChain chain, List<LogFile> log, Map<Long, Long>
             return ofFile(source.file(), notAfter);
         }
         RunHistory history = new RunHistory(source.place());
-        PlacedFile last = history.backups().last();
-        if (last == null) {
+        if (history.backups().last() == null) {
             throw BackupDirectory.hasNoBackup(source);
-        } else if (notAfter != null) {
-            return new Timeline(history).at(notAfter.toEpochMilli(), nowMs);
-        } else if (history.backups().newest() == null || BackupDirectory.number(last) > history.markedNumber()) {
+        }
+        return notAfter == null ? newest(history) : new Timeline(history).at(notAfter.toEpochMilli(), nowMs);
+    }
+
+    /** @param history has a backup */
+    public static RestorePoint newest(RunHistory history) throws IOException {
+        PlacedFile last = history.backups().last();
+        if (history.backups().newest() == null || BackupDirectory.number(last) > history.markedNumber()) {
             // Throws for a damaged file, whose state may be the newest one.
             BackupFile.read(last);
         }
@@ -105,6 +109,19 @@ public record RestorePoint(BackupChain chain, List<LogFile> log, Map<Long, Long>
 
     public BackupPlace place() {
         return chain.newest().path().place();
+    }
+
+    /** Whether this is a state of the database with a name. Its directory may have been renamed since the backup. */
+    public boolean isOf(String database) throws IOException {
+        return chain.newest().header().database().equals(database) || database().equals(database);
+    }
+
+    /** The name in the newest file. */
+    public String database() throws IOException {
+        BackupFile newest = log.isEmpty()
+                ? chain.newest()
+                : BackupFile.read(log.get(log.size() - 1).in(place()));
+        return newest.header().database();
     }
 
     /** Whether the backup belongs to the history of its place, and is not a file with a name of the user. */

@@ -130,7 +130,7 @@ public final class RunHistory {
         List<Long> parents = new ArrayList<>();
         for (int i = marks.size() - 1; i >= 0; i--) {
             RunMark mark = marks.get(i);
-            if (mark.kind() != Kind.MOVED) {
+            if (mark.kind() == Kind.FOLLOWS || mark.kind() == Kind.CHOSEN) {
                 runs.add(mark.run());
                 parents.add(mark.parent());
             }
@@ -179,6 +179,12 @@ public final class RunHistory {
     /** Whether the database is another run, which has all stored commits of this one and more. */
     public boolean isOvertaken(long run) throws IOException {
         return !rivals(run).isEmpty() && findDatabase() != null;
+    }
+
+    /** Whether the database of the place was dropped, and no other has followed it. */
+    public boolean isDropped() throws IOException {
+        RunMark last = marks.isEmpty() ? null : marks.get(marks.size() - 1);
+        return last != null && last.kind() == Kind.DROPPED && isNewest(last.run(), end(last.run()).timestamp);
     }
 
     /** The timestamp of the newest stored state of a run. */
@@ -252,14 +258,20 @@ public final class RunHistory {
     }
 
     /** The place to which a run has moved its schedule after its last file here, or an empty text. */
-    public String movedTo(long run) throws IOException {
+    String movedTo(long run) throws IOException {
         RunMark last = marks.stream()
-                .filter(mark -> mark.run() == run)
+                .filter(mark -> mark.run() == run && mark.kind() != Kind.DROPPED)
                 .reduce((earlier, later) -> later)
                 .orElse(null);
         return last != null && last.kind() == Kind.MOVED && last.startTs() >= end(run).timestamp
                 ? read(last.name())
                 : "";
+    }
+
+    /** The place to which the database has moved, or an empty text. */
+    public String movedTo() throws IOException {
+        Long run = findDatabase();
+        return run == null ? "" : movedTo(run);
     }
 
     /** Durable on return. A repetition after a crash adds nothing. */

@@ -23,10 +23,13 @@ public record RunMark(
         /** An administrator has made the run the database, so all earlier runs are abandoned. */
         CHOSEN,
         /** The schedule of the run has another place, which the content names. */
-        MOVED
+        MOVED,
+        /** The database of the run was dropped, so an empty start of its cluster leaves it out. */
+        DROPPED
     }
 
-    private static final Pattern NAME = Pattern.compile("run-\\d{6,18}-(follows|chosen|moved)(-[0-9a-f]{1,16}){6}");
+    private static final Pattern NAME =
+            Pattern.compile("run-\\d{6,18}-(follows|chosen|moved|dropped)(-[0-9a-f]{1,16}){6}");
 
     /** Returns null for the name of any other file. */
     public static RunMark of(String name) {
