@@ -5,8 +5,12 @@ package org.flotilladb.engine.backup;
  *
  * @param location a place, or the file of a backup
  * @param isRequired whether an unused place is an error
+ * @param coversCluster whether the databases without a source of their own have a folder in this place. Only for the database main
  */
-public record RestoreSource(String location, Mode mode, boolean isRequired) {
+public record RestoreSource(String location, Mode mode, boolean isRequired, boolean coversCluster) {
+    public RestoreSource(String location, Mode mode, boolean isRequired) {
+        this(location, mode, isRequired, false);
+    }
 
     public enum Mode {
         /** BACKUPS: the database is that of the place, and keeps its backups there. */

@@ -7,6 +7,8 @@ import java.time.ZoneId;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.BackupSchedules;
@@ -22,6 +24,7 @@ import org.flotilladb.engine.internal.feature.backup.BackupErrors;
 import org.flotilladb.engine.internal.feature.backup.BackupPaths;
 import org.flotilladb.engine.internal.feature.backup.BackupRestore;
 import org.flotilladb.engine.internal.feature.backup.BackupScheduler;
+import org.flotilladb.engine.internal.feature.backup.ClusterPlace;
 import org.flotilladb.engine.internal.feature.backup.DatabaseIdentity;
 import org.flotilladb.engine.internal.feature.backup.StagedDatabase;
 import org.flotilladb.engine.internal.feature.backup.StartedDatabase;
@@ -137,6 +140,17 @@ public final class StoredBackups {
             StartedDatabase.reopen(keySpace, BackupClock.SYSTEM);
             return null;
         });
+    }
+
+    /** Like {@link #start}, for all databases of a cluster. Reports those that the sources name, and those that it has restored. */
+    public static void startCluster(Map<String, RestoreSource> sources, KeySpace keySpace, Consumer<String> started)
+            throws SQLException {
+        new ClusterPlace(sources, BackupClock.SYSTEM).start(keySpace, started);
+    }
+
+    /** The databases that an empty cluster would restore beside the named ones. One of the sources must cover the cluster. */
+    public static Set<String> savedDatabases(Map<String, RestoreSource> sources) throws SQLException {
+        return new ClusterPlace(sources, BackupClock.SYSTEM).saved();
     }
 
     /** The key that a connection inserts to create a database. A restore writes it without an insert. The empty name gives the prefix. */

@@ -123,6 +123,8 @@ public final class BackupScheduler implements BackupSchedules {
         long newest = host.keySpace().catalogEpoch(true);
         if (newest != epoch && closed.getCount() > 0) {
             Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
+            markDropped(names);
+            adoptNew(names);
             schedules = readSchedules(databases);
             isWatched = !schedules.isEmpty() || hasSetting(names.keySet());
             if (isWatched && watching == null && thread != null) {
@@ -138,6 +140,24 @@ public final class BackupScheduler implements BackupSchedules {
             epoch = newest;
         }
         return schedules;
+    }
+
+    private void markDropped(Map<Long, String> names) {
+        schedules.forEach((id, schedule) -> {
+            ScheduledDatabase database = databases.get(id);
+            if (database != null && !names.containsKey(id)) {
+                database.markDropped(schedule);
+            }
+        });
+    }
+
+    private void adoptNew(Map<Long, String> names) {
+        ClusterPlace place = ClusterPlace.of(host, clock);
+        names.forEach((id, name) -> {
+            if (!schedules.containsKey(id)) {
+                place.adoptIfNew(BackupSource.of(host.keySpace(), id, name, clock));
+            }
+        });
     }
 
     private boolean hasSetting(Set<Long> ids) {
@@ -227,6 +247,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public boolean prepareLast() {
+        adoptNew(new DatabaseDirectory(host.keySpace()).namesByNumber());
         Map<Long, ScheduledDatabase> all = new HashMap<>();
         readSchedules(all);
         all.values().forEach(ScheduledDatabase::prepareLast);

@@ -51,8 +51,9 @@ final class BackupWatch {
         Optional<Map<String, RestoreSource>> sources = host.sources();
         Map<Long, String> names = new DatabaseDirectory(keySpace).namesByNumber();
         if (sources.isPresent() && (newest != epoch || !sources.equals(recorded))) {
-            names.forEach((id, name) -> recordSetting(
-                    BackupSource.of(keySpace, id, name, clock), sources.get().get(name)));
+            ClusterPlace settings = new ClusterPlace(sources.get(), clock);
+            names.forEach(
+                    (id, name) -> recordSetting(BackupSource.of(keySpace, id, name, clock), settings.sourceOf(name)));
             epoch = newest;
             recorded = sources;
         }

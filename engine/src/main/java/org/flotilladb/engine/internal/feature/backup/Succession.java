@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,6 +22,7 @@ import org.flotilladb.engine.internal.feature.backup.Inheritance.Destination;
 import org.flotilladb.engine.internal.feature.backup.Inheritance.FirstMark;
 import org.flotilladb.engine.internal.feature.backup.Inheritance.ScheduleChoice;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.DatabaseFolders;
 import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
@@ -100,12 +102,37 @@ final class Succession {
         long number = new DatabaseDirectory(target.keySpace()).number(target.database());
         this.former = number == 0 ? null : BackupSource.of(target.keySpace(), number, target.database(), clock);
         this.hasSameName = point.isOf(target.database());
+        if (!hasSameName) {
+            pointToFolders();
+        }
         if (mode == Mode.HOME && !hasSameName) {
             throw BackupErrors.refused(point.place() + " has the backups of the database " + point.database()
                     + ", not of " + target.database()
                     + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
         }
         this.survey = mode != Mode.COPY && point.isInHistory() && hasSameName ? survey(earlier) : null;
+    }
+
+    /** The place of a cluster itself has only the database main, which is rarely the one that is meant. */
+    private void pointToFolders() throws IOException {
+        List<String> folders;
+        try {
+            folders = point.place().list().stream()
+                    .filter(DatabaseFolders::isFolder)
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            // The right to read one file includes no listing.
+            return;
+        }
+        String here = point.place() + " has the backups of the database " + point.database();
+        String own = DatabaseFolders.of(target.database());
+        if (folders.contains(own)) {
+            throw BackupErrors.refused(here + ". For those of " + target.database() + ", name "
+                    + point.place().below(own) + ".");
+        } else if (!folders.isEmpty()) {
+            notes.add(here + ". The other databases are in its folders " + String.join(", ", folders) + ".");
+        }
     }
 
     private Survey survey(Survey earlier) throws IOException {

@@ -46,11 +46,12 @@ public final class BackupDirectory {
                 .toList();
     }
 
-    /** Whether a place has never received a backup, nor anything that may be one. Volumes begin with the entries that this ignores. */
+    /** Whether a place has never received a backup, nor anything that may be one. It ignores what volumes begin with, and the places of other databases. */
     public static boolean isUnused(BackupPlace place) throws IOException {
         return place.list().stream()
-                .allMatch(name ->
-                        name.equals("lost+found") || (name.startsWith(".") && !name.equals(BackupPlace.OWNER_FILE)));
+                .allMatch(name -> name.equals("lost+found")
+                        || DatabaseFolders.isFolder(name)
+                        || (name.startsWith(".") && !name.equals(BackupPlace.OWNER_FILE)));
     }
 
     /** Whether one of the backups has this time or a later one. */
