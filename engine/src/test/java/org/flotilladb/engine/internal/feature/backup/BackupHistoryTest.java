@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Plays the stories of {@link OperatorStory}. */
+/** Plays the stories of {@link OperatorStory} and {@link SettingsStory}. */
 class BackupHistoryTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
     private static final int STORIES = Integer.getInteger("flotilla.runs", 1);
@@ -39,6 +39,20 @@ class BackupHistoryTest {
     @Tag("heavy")
     void eachPromisedSecondRestoresToItsState() {
         liveInDirectory(SEED, STORIES);
+    }
+
+    private void changeSettings(long firstSeed, int stories) {
+        for (long seed = firstSeed; seed < firstSeed + stories; seed++) {
+            for (SettingsStory.Kind kind : SettingsStory.Kind.values()) {
+                new SettingsStory(seed, kind, folder.resolve(kind.name() + seed)).live(3);
+            }
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void statusIsFailedUnlessAStartWithoutDataHasThePromisedCommits() {
+        changeSettings(SEED, STORIES);
     }
 
     @Test
@@ -65,7 +79,12 @@ class BackupHistoryTest {
         HistoryRule.OFF.set(rule);
         try {
             System.out.println(rule + ": "
-                    + assertThrows(AssertionError.class, () -> liveInDirectory(1, 25))
+                    + assertThrows(AssertionError.class, () -> {
+                                for (int seed = 1; seed <= 25; seed++) {
+                                    changeSettings(seed, 1);
+                                    liveInDirectory(seed, 1);
+                                }
+                            })
                             .getMessage());
         } finally {
             HistoryRule.OFF.remove();
