@@ -97,6 +97,9 @@ public final class ClusterVersion {
     /** Raft terms that rise by a random step. An older release rejects a term that is far ahead of its own. */
     public static final int RANDOM_TERMS = 9;
 
+    /** Requests of a node with a permanent directory that has the last commits stored before it stops. */
+    public static final int ORDERLY_STOP = 9;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 9;
 

@@ -109,7 +109,7 @@ final class ServerCommand implements Callable<Integer> {
             names = "--backups",
             paramLabel = "[NAME=]PLACE",
             description =
-                    "Directory or s3:// location that keeps the backups and all changes of a database, by default main, and restores it if it does not exist. Once for each database.")
+                    "Directory or s3:// location that keeps the backups and all changes of all databases, and restores them if the cluster is empty. With NAME=, it is that of one database.")
     private List<String> backups = List.of();
 
     @Option(
@@ -308,12 +308,15 @@ final class ServerCommand implements Callable<Integer> {
         }
         Map<String, RestoreSource> sources = new HashMap<>();
         for (String each : backups) {
-            String[] parts = each.matches("[\\w-]+=.*") ? each.split("=", 2) : new String[] {DatabaseUsers.MAIN, each};
+            boolean isNamed = each.matches("[\\w-]+=.*");
+            String[] parts = isNamed ? each.split("=", 2) : new String[] {DatabaseUsers.MAIN, each};
             RestoreSource.Mode mode = copy ? RestoreSource.Mode.COPY : RestoreSource.Mode.HOME;
-            if (sources.put(parts[0], new RestoreSource(StoredBackups.absolute(parts[1]) + "/", mode, restoreRequired))
+            if (sources.put(
+                            parts[0],
+                            new RestoreSource(StoredBackups.absolute(parts[1]) + "/", mode, restoreRequired, !isNamed))
                     != null) {
                 throw new UsageException("--backups names two places for the database " + parts[0]
-                        + ": write NAME=PLACE for the other databases");
+                        + ": PLACE covers all databases, and NAME=PLACE one other than main");
             }
         }
         return sources;

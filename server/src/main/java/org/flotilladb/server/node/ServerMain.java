@@ -81,7 +81,7 @@ public final class ServerMain {
         try {
             Consumer<String> fatal = stopSignal.forNextNode();
             ServerNode node = ServerNode.start(options, limits, fatal, System.out::println);
-            node.backups().startDatabases(options.restores(), fatal);
+            node.backups().startDatabases(fatal);
             return node;
         } catch (NodeStartException | StorageException e) {
             System.err.println("flotilla server: " + e.getMessage());

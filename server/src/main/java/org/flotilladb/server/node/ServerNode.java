@@ -239,6 +239,9 @@ public final class ServerNode implements AutoCloseable {
 
     /** Like {@link #handOver}, immediately before the stop. An ephemeral Store leaves its cluster. */
     void leave() {
+        if (!options.ephemeral()) {
+            services.backups.beginStop();
+        }
         handOver();
         services.sessions.awaitIdle();
         if (services.departure.rescues()) {
@@ -246,7 +249,7 @@ public final class ServerNode implements AutoCloseable {
             services.sessions.close();
         }
         services.departure.leave();
-        services.backups.storeChanges();
+        services.backups.storeChanges(services.sessions::close);
     }
 
     NodeBackups backups() {

@@ -40,6 +40,28 @@ final class BackupPeers {
         return store.clusterVersion() >= ClusterVersion.NODE_BACKUPS;
     }
 
+    boolean knowOrderlyStop() {
+        return store.clusterVersion() >= ClusterVersion.ORDERLY_STOP;
+    }
+
+    /** From the knowledge of this node, so it needs no majority. */
+    List<String> addresses() {
+        CompletableFuture<List<String>> addresses = new CompletableFuture<>();
+        store.otherNodes(addresses::complete);
+        return Waits.resultOr(addresses, TIMEOUT_MS, List.of());
+    }
+
+    /** The members of the Placement Driver, also this node. Empty if it does not answer. */
+    List<StoreLine> voters() {
+        try {
+            return cluster.get().clusterAdmin().stores().stream()
+                    .filter(StoreLine::placement)
+                    .toList();
+        } catch (KeySpaceException e) {
+            return List.of();
+        }
+    }
+
     /** The other Stores that have a vote or may get one. Empty if the Placement Driver does not answer. */
     Optional<List<StoreLine>> find() {
         try {
@@ -57,26 +79,26 @@ final class BackupPeers {
 
     /** Returns the responses that arrive in time, by address. */
     Map<String, NodeBackupResponse> ask(List<StoreLine> stores, NodeBackupRequest.Builder request) {
+        Map<String, CompletableFuture<Optional<NodeBackupResponse>>> asked = new TreeMap<>();
+        stores.forEach(other -> asked.put(other.address(), send(other.address(), request, TIMEOUT_MS)));
+        Map<String, NodeBackupResponse> responses = new TreeMap<>();
+        asked.forEach(
+                (address, pending) -> Waits.resultOr(pending, 2 * TIMEOUT_MS, Optional.<NodeBackupResponse>empty())
+                        .ifPresent(response -> responses.put(address, response)));
+        return responses;
+    }
+
+    /** The result is empty if the node has not responded in time. */
+    CompletableFuture<Optional<NodeBackupResponse>> send(
+            String address, NodeBackupRequest.Builder request, long timeoutMs) {
         Envelope envelope = Envelope.newBuilder()
                 .setPlacementRequest(PlacementRequest.newBuilder().setNodeBackup(request))
                 .build();
-        Map<String, CompletableFuture<PlacementResponse>> asked = new TreeMap<>();
-        for (StoreLine other : stores) {
-            asked.put(
-                    other.address(),
-                    transport
-                            .ask(other.address(), envelope, TIMEOUT_MS)
-                            .thenApply(reply -> reply.response().getPlacementResponse()));
-        }
-        Map<String, NodeBackupResponse> responses = new TreeMap<>();
-        asked.forEach((address, pending) -> {
-            PlacementResponse response =
-                    Waits.resultOr(pending, 2 * TIMEOUT_MS, PlacementResponse.getDefaultInstance());
-            if (response.hasNodeBackup()) {
-                responses.put(address, response.getNodeBackup());
-            }
-        });
-        return responses;
+        return transport
+                .ask(address, envelope, timeoutMs)
+                .thenApply(reply -> Optional.of(reply.response().getPlacementResponse())
+                        .filter(PlacementResponse::hasNodeBackup)
+                        .map(PlacementResponse::getNodeBackup));
     }
 
     /** Runs work that a place may block for ever, such as a network file system that does not answer. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -12,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.proto.LastBackupStep;
@@ -23,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a last backup when all nodes with rows end. "The last backup" in docs/internals/backup-format.md has the steps. The thread that ends the
- * node runs them, and any thread may call {@link #take}.
+ * Stores a last backup when all nodes with rows end, or the end of the logs when a stop leaves no majority. "The last backup" in
+ * docs/internals/backup-format.md has the steps. The thread that ends the node runs them, and any thread may call {@link #take}.
  */
 final class LastBackup implements NodeDeparture.DataRescue {
     private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
@@ -35,6 +37,13 @@ final class LastBackup implements NodeDeparture.DataRescue {
     /** Longer than an election, so that a silent node leads no Region. */
     private static final long SILENT_MS = 5000;
 
+    /** Longer than a stop tries to store the last commits. */
+    private static final int MAX_FREEZE_MS = 30_000;
+
+    /** Enough for a node to close its port. */
+    private static final int STOP_MS = 3000;
+
+    private static final long CLOSE_MS = 2000;
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -44,7 +53,15 @@ final class LastBackup implements NodeDeparture.DataRescue {
     private final Store store;
     private final BackupPeers peers;
     private final BackupSchedules schedules;
+
+    /** Whether this node is ephemeral, and has begun to end. */
     private volatile boolean isEnding;
+
+    /** The same for a node with a permanent directory. */
+    private volatile boolean isStopping;
+
+    private volatile boolean staysFrozen;
+    private volatile long thawNs;
     private volatile boolean hasApplicationEnded;
     private volatile boolean hasGivenUp;
     private volatile boolean isStored;
@@ -55,12 +72,17 @@ final class LastBackup implements NodeDeparture.DataRescue {
         this.store = store;
         this.peers = peers;
         this.schedules = schedules;
+        store.gate().thawWhen(() -> !staysFrozen && System.nanoTime() - thawNs > 0);
     }
 
-    NodeBackupResponse take(LastBackupStep step) {
-        if (step == LastBackupStep.LAST_BACKUP_FREEZE && isEnding) {
-            store.freeze();
-        } else if (step == LastBackupStep.LAST_BACKUP_STORED && store.gate().isFrozen()) {
+    NodeBackupResponse take(NodeBackupRequest request) {
+        boolean isOfStop = request.getFreezeMs() > 0;
+        if (request.getStep() == LastBackupStep.LAST_BACKUP_FREEZE && (isEnding || isOfStop)) {
+            freeze(request.getFreezeMs());
+        } else if (request.getStep() == LastBackupStep.LAST_BACKUP_STORED
+                && store.gate().isFrozen()
+                // A stop stores only the logs, which is too little for an ephemeral node.
+                && !(isEnding && isOfStop)) {
             isStored = true;
         }
         return NodeBackupResponse.newBuilder()
@@ -68,7 +90,44 @@ final class LastBackup implements NodeDeparture.DataRescue {
                 .setFrozen(store.gate().isFrozen() || store.isWitness())
                 .setVolunteers(hasApplicationEnded && !hasGivenUp)
                 .setFailedAttempts(failedAttempts.get())
+                .setStopping(isStopping)
+                .setKnowsLog(schedules.knowsLog())
                 .build();
+    }
+
+    /** @param durationMs 0 until the process ends */
+    private synchronized void freeze(long durationMs) {
+        if (!store.gate().isFrozen()) {
+            isStored = false;
+        }
+        staysFrozen |= durationMs == 0;
+        thawNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(durationMs, MAX_FREEZE_MS));
+        store.freeze();
+    }
+
+    /** Called when a node with a permanent directory begins to stop. From now on no freeze ends. */
+    synchronized void beginStop() {
+        isStored &= store.gate().isFrozen();
+        staysFrozen = true;
+        isStopping = true;
+    }
+
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    /** Ends the logs for a node whose stop leaves no majority. The other nodes then accept no commit until this one is gone. */
+    void runBeforeStop(BooleanSupplier isWanted, long deadlineNs) {
+        if (!isStored) {
+            run(isWanted, deadlineNs);
+            // The majority may return, so the nodes that stay thaw soon.
+            NodeBackupRequest.Builder thaw =
+                    request(LastBackupStep.LAST_BACKUP_FREEZE).setFreezeMs(STOP_MS);
+            peers.addresses().stream()
+                    .map(address -> peers.send(address, thaw, BackupPeers.TIMEOUT_MS))
+                    .toList()
+                    .forEach(sent -> Waits.hasEnded(sent, BackupPeers.TIMEOUT_MS));
+        }
     }
 
     @Override
@@ -81,14 +140,21 @@ final class LastBackup implements NodeDeparture.DataRescue {
 
     @Override
     public boolean run(BooleanSupplier isWanted, long deadlineNs) {
-        schedules.close();
         hasApplicationEnded = true;
+        boolean hasClosed = false;
         long patienceEndNs = System.nanoTime() + Math.min(APPLICATIONS_NS, (deadlineNs - System.nanoTime()) / 2);
         while (!isStored && isWanted.getAsBoolean()) {
-            boolean waits = !store.gate().isFrozen()
+            boolean waits = !isStopping
+                    && !store.gate().isFrozen()
                     && System.nanoTime() - patienceEndNs < 0
                     && !askAll(LastBackupStep.LAST_BACKUP_ASK).all(node -> !node.getApplicationRuns());
             if (!waits) {
+                if (!hasClosed) {
+                    // The log has gone on while the applications wrote. After the freeze no job could be released.
+                    hasClosed = true;
+                    Waits.hasEnded(
+                            Workers.onOwnThread("flotilla-backup", Executors.callable(schedules::close)), CLOSE_MS);
+                }
                 Round round = askAll(LastBackupStep.LAST_BACKUP_FREEZE);
                 if (round.all(node -> !node.getVolunteers())) {
                     return true;
@@ -123,12 +189,15 @@ final class LastBackup implements NodeDeparture.DataRescue {
         }
     }
 
+    private NodeBackupRequest.Builder request(LastBackupStep step) {
+        return NodeBackupRequest.newBuilder().setStep(step).setFreezeMs(isStopping ? MAX_FREEZE_MS : 0);
+    }
+
     private Round askAll(LastBackupStep step) {
         Optional<List<StoreLine>> found = peers.find();
         List<StoreLine> others = found.orElse(List.of());
-        Map<String, NodeBackupResponse> responses =
-                peers.ask(others, NodeBackupRequest.newBuilder().setStep(step));
-        responses.put(store.address(), take(step));
+        Map<String, NodeBackupResponse> responses = peers.ask(others, request(step));
+        responses.put(store.address(), take(request(step).build()));
         boolean isComplete = found.isPresent()
                 && others.stream()
                         .allMatch(other -> responses.containsKey(other.address()) || other.silentMs() >= SILENT_MS);
@@ -137,7 +206,8 @@ final class LastBackup implements NodeDeparture.DataRescue {
 
     private void attempt(Round frozen, BooleanSupplier isWanted, long deadlineNs) {
         List<BackupSchedules.LastFailure> failures = Waits.resultOr(
-                BackupPeers.onOwnThread(() -> schedules.takeLast(failedAttempts.get() > 0))
+                BackupPeers.onOwnThread(
+                                () -> isStopping ? schedules.endLogs() : schedules.takeLast(failedAttempts.get() > 0))
                         .exceptionally(e -> List.of(new BackupSchedules.LastFailure(e.getMessage(), true))),
                 TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()),
                 List.of(new BackupSchedules.LastFailure("It has not ended within the time limit.", false)));
@@ -150,8 +220,11 @@ final class LastBackup implements NodeDeparture.DataRescue {
         if (!failure.equals(earlier)) {
             LOG.warn("An attempt of the last backup has failed: {}", failure);
         }
-        hasGivenUp = failedAttempts.incrementAndGet() >= MAX_REFUSED_ATTEMPTS
-                && failures.stream().noneMatch(BackupSchedules.LastFailure::mayPass);
+        int attempts = failedAttempts.incrementAndGet();
+        // A permanent directory keeps the commits, so they are no reason to delay its stop.
+        hasGivenUp = isStopping
+                || (attempts >= MAX_REFUSED_ATTEMPTS
+                        && failures.stream().noneMatch(BackupSchedules.LastFailure::mayPass));
         if (!hasGivenUp) {
             LockSupport.parkNanos(RETRY_NS);
         }
@@ -166,7 +239,7 @@ final class LastBackup implements NodeDeparture.DataRescue {
         }
         if (now.all(NodeBackupResponse::getFrozen) && frozen.responses.keySet().containsAll(now.responses.keySet())) {
             isStored = true;
-            peers.ask(now.others, NodeBackupRequest.newBuilder().setStep(LastBackupStep.LAST_BACKUP_STORED));
+            peers.ask(now.others, request(LastBackupStep.LAST_BACKUP_STORED));
         }
     }
 

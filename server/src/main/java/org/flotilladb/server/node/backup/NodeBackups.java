@@ -2,12 +2,14 @@ package org.flotilladb.server.node.backup;
 
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -16,12 +18,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.threads.Waits;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.RestoreSource;
-import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.factory.ClusterSettings;
-import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -45,12 +46,29 @@ public final class NodeBackups implements AutoCloseable {
 
     private static final long START_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
+    /** In the place of a name: all databases. */
+    private static final String ALL = "";
+
     private final Store store;
     private final Set<String> places = new ConcurrentSkipListSet<>();
     private final BackupSchedules schedules;
     private final LastBackup last;
+    private final OrderlyStop stop;
+    private final Map<String, RestoreSource> sources = new ConcurrentHashMap<>();
+
+    /** The databases that are about to become copies. Until then they may have the schedule of their original. */
+    private final Set<String> pendingCopies = ConcurrentHashMap.newKeySet();
+
     private final BackupPeers peers;
     private final Supplier<KeySpace> cluster;
+
+    /** The databases in the place of the cluster that clients may not create yet. */
+    private final Set<String> saved = new HashSet<>();
+
+    /** Guarded by {@link #saved}. */
+    private boolean hasStarted;
+
+    private volatile boolean isServer;
     private volatile boolean grantsJava;
     private volatile boolean isClosed;
 
@@ -76,13 +94,13 @@ public final class NodeBackups implements AutoCloseable {
         this.grantsJava = allowsJava;
         peers = new BackupPeers(transport, forChecks, store);
         places.addAll(allowed);
-        schedules = StoredBackups.followSchedules(new NodeHost(store, peers, cluster, places));
+        NodeHost host = new NodeHost();
+        schedules = StoredBackups.followSchedules(host);
         last = new LastBackup(store, peers, schedules);
+        stop = new OrderlyStop(store, peers, schedules, last, host::hasTurn);
     }
 
-    private record NodeHost(
-            Store store, BackupPeers peers, Supplier<KeySpace> cluster, Collection<String> allowedPlaces)
-            implements ScheduleHost {
+    private final class NodeHost implements ScheduleHost {
         @Override
         public KeySpace keySpace() {
             return cluster.get();
@@ -90,7 +108,22 @@ public final class NodeBackups implements AutoCloseable {
 
         @Override
         public boolean hasTurn() {
-            return store.tryTimestamp() >= 0 && !store.gate().isFrozen();
+            return store.tryTimestamp() >= 0 && !store.gate().isFrozen() && pendingCopies.isEmpty();
+        }
+
+        @Override
+        public Optional<Map<String, RestoreSource>> sources() {
+            return Optional.of(Map.copyOf(sources));
+        }
+
+        @Override
+        public boolean isServer() {
+            return isServer;
+        }
+
+        @Override
+        public Collection<String> allowedPlaces() {
+            return places;
         }
 
         @Override
@@ -119,13 +152,45 @@ public final class NodeBackups implements AutoCloseable {
     public void expectRestore(String database, RestoreSource source) {
         if (source.mode() != RestoreSource.Mode.COPY) {
             places.add(source.location());
+        } else {
+            pendingCopies.add(source.coversCluster() ? ALL : database);
         }
-        store.gate()
-                .forbidInsert(
-                        StoredBackups.creationKey(database),
-                        "The database " + database
-                                + " waits for its restore (BACKUPS or RESTORE_FROM). If this lasts, the log of the node "
-                                + store.address() + " has the cause.");
+        sources.put(database, source);
+        forbidCreation(database);
+        if (source.coversCluster()) {
+            store.gate().forbidInserts(StoredBackups.creationKey(ALL), waits("A new database may be one that"));
+        }
+    }
+
+    private void forbidCreation(String database) {
+        store.gate().forbidInsert(StoredBackups.creationKey(database), waits("The database " + database));
+    }
+
+    private String waits(String subject) {
+        return subject + " waits for its restore (BACKUPS or RESTORE_FROM). If this lasts, the log of the node "
+                + store.address() + " has the cause.";
+    }
+
+    /** Lets clients create the databases that the place does not have. This needs no cluster, so it is usually done before they can. */
+    private boolean forbidOnlySaved() throws SQLException {
+        Set<String> found = StoredBackups.savedDatabases(sources);
+        synchronized (saved) {
+            if (!hasStarted) {
+                saved.addAll(found);
+                found.forEach(this::forbidCreation);
+                store.gate().allowInserts();
+            }
+        }
+        return true;
+    }
+
+    private void allowAll() {
+        synchronized (saved) {
+            hasStarted = true;
+            saved.forEach(this::opened);
+            store.gate().allowInserts();
+            pendingCopies.remove(ALL);
+        }
     }
 
     /** Switches allow_java on if the operator has asked for it, once. No restore does that, because others may write to its place. */
@@ -137,25 +202,27 @@ public final class NodeBackups implements AutoCloseable {
     }
 
     /** Does for a server what the first connection does for an application, as soon as the cluster responds. Does not block. */
-    public void startDatabases(Map<String, RestoreSource> sources, Consumer<String> fatal) {
+    public void startDatabases(Consumer<String> fatal) {
+        isServer = true;
+        if (sources.values().stream().anyMatch(RestoreSource::coversCluster)) {
+            // After a failure all names stay forbidden, and a start that needs the place reports the cause.
+            var unused = Workers.onOwnThread("flotilla-backup", this::forbidOnlySaved);
+        }
         var unused = BackupPeers.onOwnThread(() -> {
-            while (!isClosed && !tryStart(sources, fatal)) {
+            while (!isClosed && !tryStart(fatal)) {
                 LockSupport.parkNanos(START_RETRY_NS);
             }
             return sources;
         });
     }
 
-    private boolean tryStart(Map<String, RestoreSource> sources, Consumer<String> fatal) {
+    private boolean tryStart(Consumer<String> fatal) {
         try {
             grantAtStart();
-            // Commands with HOST:PORT use the oldest database.
-            for (String name : sources.keySet().stream()
-                    .sorted(Comparator.comparing(each -> each.equals(DatabaseUsers.MAIN) ? "" : each))
-                    .toList()) {
-                StoredBackups.start(sources.get(name), new RestoreTarget(cluster.get(), name, "", "", false));
-                opened(name);
+            if (!sources.isEmpty()) {
+                StoredBackups.startCluster(sources, cluster.get(), this::opened);
             }
+            allowAll();
         } catch (SQLException | RuntimeException | Error e) {
             if ((e instanceof SQLException ? e.getCause() : e) instanceof KeySpaceException cause
                     && cause.kind() != FailureKind.REFUSED) {
@@ -166,14 +233,26 @@ public final class NodeBackups implements AutoCloseable {
         return true;
     }
 
-    /** For an orderly end. If this node still has the turn, the cluster may end with it. */
-    public void storeChanges() {
-        if (store.tryTimestamp() >= 0 && !store.gate().isFrozen()) {
+    /** Tells the other nodes that this one, which keeps its directory, will stop. */
+    public void beginStop() {
+        last.beginStop();
+    }
+
+    /**
+     * For an orderly end, with which the cluster may end. Takes 20 s at most.
+     *
+     * @param endWrites closes what still writes in this process
+     */
+    public void storeChanges(Runnable endWrites) {
+        if (last.isStopping() && peers.knowOrderlyStop()) {
+            stop.run(!places.isEmpty(), endWrites);
+        } else if (store.tryTimestamp() >= 0 && !store.gate().isFrozen() && pendingCopies.isEmpty()) {
             schedules.storeChanges(() -> peers.find().filter(List::isEmpty).isPresent());
         }
     }
 
     public void opened(String database) {
+        pendingCopies.remove(database);
         store.gate().allowInsert(StoredBackups.creationKey(database));
     }
 
@@ -183,12 +262,16 @@ public final class NodeBackups implements AutoCloseable {
 
     /** Does not block. */
     public void receive(NodeBackupRequest request, Responder responder) {
-        CompletableFuture<NodeBackupResponse> response = request.getDatabase() == 0
-                ? CompletableFuture.completedFuture(last.take(request.getStep()))
-                : checkPlace(request)
-                        .thenApply(problem -> NodeBackupResponse.newBuilder()
-                                .setProblem(problem)
-                                .build());
+        CompletableFuture<NodeBackupResponse> response;
+        if (request.getStoreChanges()) {
+            response = stop.storeChanges();
+        } else if (request.getDatabase() == 0) {
+            response = CompletableFuture.completedFuture(last.take(request));
+        } else {
+            response = checkPlace(request)
+                    .thenApply(problem ->
+                            NodeBackupResponse.newBuilder().setProblem(problem).build());
+        }
         var unused = response.thenAccept(answer -> responder.respond(Envelope.newBuilder()
                 .setPlacementResponse(PlacementResponse.newBuilder().setNodeBackup(answer))
                 .build()));
