@@ -17,7 +17,7 @@ import org.h2.value.ValueNull;
 /**
  * An expression over the columns of one row. The factory methods check the types, for the compiler and for the decoder alike.
  *
- * <p>All operands are evaluated, also those that cannot change the result. H2 may choose another order, and a row for which any order
+ * <p>An operand that can fail is evaluated even if it cannot change the result. H2 may choose another order, and a row for which any order
  * fails must reach H2. Immutable.
  */
 final class RowExpression {
@@ -50,6 +50,8 @@ final class RowExpression {
     static final int MAX_DEPTH = 32;
 
     private static final List<Operator> OPERATORS = List.of(Operator.values());
+    private static final List<Operator> ARITHMETIC =
+            List.of(Operator.PLUS, Operator.MINUS, Operator.MULTIPLY, Operator.DIVIDE);
 
     private final Operator operator;
     private final int type;
@@ -59,6 +61,8 @@ final class RowExpression {
     private final int nodeCount;
     private final int depth;
     private final LikePattern pattern;
+    /** Only arithmetic can fail in H2. */
+    private final boolean canFail;
 
     private RowExpression(Operator operator, int type, int column, Value constant, List<RowExpression> operands) {
         this.operator = operator;
@@ -75,6 +79,7 @@ final class RowExpression {
             nodes += operand.nodeCount;
             below = Math.max(below, operand.depth);
         }
+        this.canFail = ARITHMETIC.contains(operator) || operands.stream().anyMatch(each -> each.canFail);
         this.nodeCount = nodes;
         this.depth = below + 1;
         require(nodeCount <= MAX_NODES && depth <= MAX_DEPTH, "an expression that is too large");
@@ -241,7 +246,9 @@ final class RowExpression {
     private Value combine(RowColumns row, Value decisive) {
         Value result = operands[0].evaluate(row);
         for (int i = 1; i < operands.length; i++) {
-            result = combine(result, operands[i].evaluate(row), decisive);
+            if (result != decisive || operands[i].canFail) {
+                result = combine(result, operands[i].evaluate(row), decisive);
+            }
         }
         return result;
     }
