@@ -255,6 +255,11 @@ public enum UrlSetting {
             Type.FLAG,
             "TRUE",
             "Evaluate queries where the rows are stored, and read only the rows that they need. The results are the same"),
+    H2_PLANS(
+            Scope.SESSION,
+            Type.FLAG,
+            "FALSE",
+            "Run each query with the indexes and the order of joins that H2 chooses, and without hash tables"),
     STALENESS(
             Scope.SESSION,
             Type.TEXT,

@@ -57,6 +57,18 @@ public enum Shortcut {
     LATER_LOCKS,
     /** ALTER TABLE changes the layout of its table, and copies no row. */
     KEPT_ROWS,
+    /** A query or change of one table uses another index than H2 has chosen. */
+    PLANNED_INDEX,
+    /** A join has another order or other indexes. */
+    PLANNED_JOIN,
+    /** A hash table answers the searches of a table. */
+    HASHED_TABLE,
+    /** The same for a view, a derived table or a WITH query. */
+    HASHED_VIEW,
+    /** A hash table keeps only the numbers of its rows. */
+    HASHED_ROW_NUMBERS,
+    /** A subquery returns the value that it had for the same outer values. */
+    KEPT_SUBQUERY,
     /** The Stores omit rows or columns. */
     FILTER_AT_STORES,
     /** The Stores aggregate rows. */

@@ -31,6 +31,11 @@ public abstract class ShortcutProbe {
         return Integer.MAX_VALUE;
     }
 
+    /** Returns whether the planner treats small tables like large ones. */
+    protected boolean plansSmallTables() {
+        return false;
+    }
+
     /** Returns whether transactions behave as if their locks had used up their memory. */
     protected boolean exhaustsLocks() {
         return false;
@@ -68,6 +73,10 @@ public abstract class ShortcutProbe {
     /** Returns a threshold in conflicts. A probe that lowers the others causes only one conflict in a statement. */
     public static int conflicts(int usual) {
         return rows(Integer.MAX_VALUE) < Integer.MAX_VALUE ? 1 : usual;
+    }
+
+    public static boolean areTablesLarge() {
+        return IS_ENABLED && installed.plansSmallTables();
     }
 
     public static boolean areLocksExhausted() {

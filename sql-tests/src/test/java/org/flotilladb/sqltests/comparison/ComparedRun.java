@@ -198,7 +198,8 @@ final class ComparedRun implements AutoCloseable {
         neighbor = new Neighbor(
                 DriverManager.getConnection(urlOfNeighbor + settings, Neighbor.USER, "p"),
                 new Random(random.nextLong()),
-                maxRows);
+                maxRows,
+                plansSmallTables());
         if (hasSnapshots) {
             ours.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
         }
@@ -208,6 +209,11 @@ final class ComparedRun implements AutoCloseable {
         for (String sql : grammar.session()) {
             same(sql);
         }
+    }
+
+    /** The other runs keep H2's plans, which reach the other shortcuts more often. */
+    private boolean plansSmallTables() {
+        return maxRows < Integer.MAX_VALUE && Math.floorMod(seed, 2) == 0;
     }
 
     private void reopen(String mode) throws Exception {
@@ -529,7 +535,7 @@ final class ComparedRun implements AutoCloseable {
         return rows;
     }
 
-    private static List<String> result(Statement statement) throws SQLException {
+    static List<String> result(Statement statement) throws SQLException {
         List<String> rows = new ArrayList<>();
         try (ResultSet result = statement.getResultSet()) {
             if (result == null) {
@@ -550,7 +556,7 @@ final class ComparedRun implements AutoCloseable {
     String describe() {
         StringJoiner text = new StringJoiner(";\n  ");
         text.add(place + ", user " + user + ", thresholds " + maxRows + (hasSnapshots ? ", snapshots" : "")
-                + (isLazy ? ", lazy" : ""));
+                + (isLazy ? ", lazy" : "") + (plansSmallTables() ? ", own plans" : ""));
         for (int i = 0; i < history.size(); i++) {
             if (i >= history.size() - 24 || history.get(i).matches("(?s)/.*( VIEW v|FOREIGN KEY| COLUMN ).*")) {
                 text.add(history.get(i));

@@ -28,13 +28,15 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
     private final Connection connection;
     private final Random random;
     private final int maxRows;
+    private final boolean plansSmallTables;
     private final ExecutorService thread = Executors.newSingleThreadExecutor();
     private final AtomicInteger rowsRead = new AtomicInteger();
     private volatile int disturbedRow;
     private volatile boolean exhaustsLocks;
     private volatile Callable<Restart> disturbance;
 
-    Neighbor(Connection connection, Random random, int maxRows) throws SQLException {
+    Neighbor(Connection connection, Random random, int maxRows, boolean plansSmallTables) throws SQLException {
+        this.plansSmallTables = plansSmallTables;
         this.connection = connection;
         this.random = random;
         this.maxRows = maxRows;
@@ -45,6 +47,11 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
     @Override
     protected int maxRows() {
         return maxRows;
+    }
+
+    @Override
+    protected boolean plansSmallTables() {
+        return plansSmallTables;
     }
 
     @Override

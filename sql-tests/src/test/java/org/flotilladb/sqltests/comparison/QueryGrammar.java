@@ -68,6 +68,7 @@ final class QueryGrammar {
             case 2 -> window(depth);
             case 3 -> distinct(depth);
             case 4 -> limited(depth);
+            case 5, 6 -> join();
             case 11, 12 -> setOperation(depth);
             case 13, 14 -> with(depth);
             case 15 -> recursive(depth);
@@ -114,20 +115,56 @@ final class QueryGrammar {
         while (aliases.size() < 3 && oneIn(3 * aliases.size())) {
             Rows joined = source(depth);
             String alias = "x" + ++names;
-            String column = oneOf("id", "id", "a");
+            String column = oneOf("id", "id", "a", "b");
             double before = rowCost;
             sql += oneOf(" JOIN ", " LEFT JOIN ", " LEFT JOIN ", aliases.size() == 1 ? " RIGHT JOIN " : " JOIN ")
-                    + joined.sql + " " + alias + " ON " + alias + "." + column + " = " + any(aliases) + "."
-                    + oneOf("id", "a") + (oneIn(3) ? " AND " + condition(alias, depth - 1) : "");
+                    + joined.sql + " " + alias + " ON " + joinCondition(alias, column, any(aliases))
+                    + (oneIn(3) ? " AND " + condition(alias, depth - 1) : "");
             cost += Math.max(count * joined.cost, joined.count * cost) + count * joined.count * (rowCost - before);
             rowCost = before;
-            count = Math.max(count, joined.count) * (column.equals("a") ? 3 : 1.5);
+            count = Math.max(count, joined.count) * (column.equals("id") ? 1.5 : 3);
             aliases.add(alias);
         }
         if (!oneIn(3)) {
             sql += " WHERE " + condition(any(aliases), depth);
         }
         return new Rows(sql, count, cost);
+    }
+
+    private String joinCondition(String alias, String column, String outer) {
+        String own = alias + "." + column;
+        String other = outer + "." + oneOf("id", "a");
+        return switch (random.nextInt(9)) {
+            case 0 -> own + " + 1 = " + other;
+            case 1 -> own + " IS NOT DISTINCT FROM " + other;
+            case 2 ->
+                "(" + own + " = " + other + " AND " + comparison(alias) + " OR " + comparison(outer) + " AND " + other
+                        + " = " + own + ")";
+            default -> own + " = " + other;
+        };
+    }
+
+    /** Returns a join of tables with a condition on each, so that the estimates decide its order. */
+    private Rows join() {
+        List<String> aliases = new ArrayList<>();
+        List<String> conditions = new ArrayList<>();
+        StringBuilder from = new StringBuilder();
+        for (int count = 2 + random.nextInt(2); aliases.size() < count; ) {
+            String alias = "x" + ++names;
+            String table = TABLES.get(random.nextInt(TABLES.size())) + " " + alias;
+            String on =
+                    aliases.isEmpty() ? "" : " ON " + joinCondition(alias, oneOf("id", "id", "a", "b"), any(aliases));
+            from.append(aliases.isEmpty() ? "" : oneOf(" JOIN ", " JOIN ", " LEFT JOIN "))
+                    .append(table)
+                    .append(on);
+            aliases.add(alias);
+            conditions.add(oneIn(2) ? condition(alias, 0) : "TRUE");
+        }
+        return new Rows(
+                "SELECT " + aliases.get(0) + ".id, " + any(aliases) + ".a, " + any(aliases) + ".b, " + any(aliases)
+                        + ".s FROM " + from + " WHERE " + String.join(" AND ", conditions),
+                4 * TABLE_ROWS,
+                100 * TABLE_ROWS);
     }
 
     private String any(List<String> aliases) {

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.Shortcut;
 import org.h2.api.DatabaseEventListener;
@@ -26,6 +27,7 @@ import org.h2.expression.Expression;
 import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
 import org.h2.table.TableView;
+import org.h2.value.ValueVarchar;
 
 /**
  * Follows the statements of a mirror, also those of triggers, functions and scripts, and keeps the stack of {@link RunningCommand}. H2 calls
@@ -118,13 +120,18 @@ public final class CommandListener implements DatabaseEventListener {
         }
         if (running.reader() != null && statement instanceof Query query) {
             if (running.reader().takes(session, query)) {
-                replace(running, new DelegatedQuery(session, running, query));
+                replace(
+                        running,
+                        new DelegatedQuery(
+                                session, query, maxRows -> running.reader().run(session, running, query, maxRows)));
             }
         } else if (statement instanceof Insert insert && CopiedDefinitions.hasRows(insert.getTable())) {
             replace(running, session, () -> {
                 CopiedDefinitions.filled(insert.getTable());
                 return 0;
             });
+        } else if (running.explanation != null) {
+            replace(running, new DelegatedQuery(session, statement, maxRows -> explained(statement, running, maxRows)));
         } else if (statement instanceof ExecuteImmediate) {
             replace(running, session, () -> runComputed(session, statement));
         } else if (statement instanceof Set
@@ -244,19 +251,28 @@ public final class CommandListener implements DatabaseEventListener {
         }
     }
 
-    private static final class DelegatedQuery extends NoOperation {
-        private final RunningCommand running;
-        private final Query query;
+    private static ResultInterface explained(Prepared explain, RunningCommand running, long maxRows) {
+        ResultInterface plan = explain.query(maxRows);
+        if (plan.next()) {
+            plan.currentRow()[0] = ValueVarchar.get(plan.currentRow()[0].getString() + running.explanation.get());
+            plan.reset();
+        }
+        return plan;
+    }
 
-        DelegatedQuery(SessionLocal session, RunningCommand running, Query query) {
+    private static final class DelegatedQuery extends NoOperation {
+        private final Prepared query;
+        private final LongFunction<ResultInterface> result;
+
+        DelegatedQuery(SessionLocal session, Prepared query, LongFunction<ResultInterface> result) {
             super(session);
-            this.running = running;
             this.query = query;
+            this.result = result;
         }
 
         @Override
         public ResultInterface query(long maxRows) {
-            return running.reader().run(session, running, query, maxRows);
+            return result.apply(maxRows);
         }
 
         @Override

@@ -140,17 +140,22 @@ public final class CommandTree {
         visit(statementOrExpression, false, visitor);
     }
 
+    /** Like {@link #visitPlan}, but with the parameters, and without the queries around a subquery. */
+    public static void visitOwnParts(Object root, Consumer<Object> visitor) {
+        visit(root, part -> hasParts(part, false), List.of(), true, visitor);
+    }
+
     /** Like {@link #visit}, but without the queries of the views that it finds. */
     static void visitUpToViews(Query query, Consumer<Object> visitor) {
         visit(
                 query,
                 part -> !(part instanceof TableView || part instanceof Index) && hasParts(part, true),
                 List.of(),
+                false,
                 visitor);
     }
 
-    /**
-     * Replaces expressions within the parts that {@link #visitPlan} finds.
+    /** Replaces expressions within the parts that {@link #visitPlan} finds.
      *
      * @param owners tells whether the expressions of a part may be replaced
      */
@@ -201,32 +206,40 @@ public final class CommandTree {
             around.add(each);
         }
         boolean[] found = {false};
-        visit(subquery, part -> hasParts(part, true), around, part -> found[0] = found[0] || test.test(part));
+        visit(subquery, part -> hasParts(part, true), around, false, part -> found[0] = found[0] || test.test(part));
         return found[0];
     }
 
     private static void visit(Object root, boolean withDefinitions, Consumer<Object> visitor) {
-        visit(root, part -> hasParts(part, withDefinitions), List.of(), visitor);
+        visit(root, part -> hasParts(part, withDefinitions), List.of(), false, visitor);
     }
 
-    private static void visit(Object root, Predicate<Object> descends, List<Object> omitted, Consumer<Object> visitor) {
+    private static void visit(
+            Object root, Predicate<Object> descends, List<Object> omitted, boolean isOwn, Consumer<Object> visitor) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         seen.addAll(omitted);
         ArrayDeque<Object> open = new ArrayDeque<>();
         open.add(root);
         while (!open.isEmpty()) {
             Object part = open.remove();
-            if (part instanceof ExpressionColumn) {
+            if (part instanceof ExpressionColumn || part instanceof Parameter) {
                 visitor.accept(part);
             } else if (seen.add(part)) {
                 visitor.accept(part);
                 if (descends.test(part)) {
                     for (Field field : PART_FIELDS.get(part.getClass())) {
-                        add(H2Fields.read(field, part), open);
+                        if (!isOwn || !leadsOut(field, part)) {
+                            add(H2Fields.read(field, part), isOwn, open);
+                        }
                     }
                 }
             }
         }
+    }
+
+    /** A query refers to the one around it. */
+    private static boolean leadsOut(Field field, Object part) {
+        return part instanceof Select && field.getType() == Select.class;
     }
 
     /** The expressions of stored columns belong to their table, not to the statement. */
@@ -240,18 +253,18 @@ public final class CommandTree {
         return !(part instanceof Index) || part instanceof QueryExpressionIndex;
     }
 
-    private static void add(Object value, ArrayDeque<Object> open) {
-        if (value == null || value instanceof ValueExpression || value instanceof Parameter) {
+    private static void add(Object value, boolean withParameters, ArrayDeque<Object> open) {
+        if (value == null || value instanceof ValueExpression || (value instanceof Parameter && !withParameters)) {
             return;
         }
         if (value instanceof Object[] array) {
             for (Object element : array) {
-                add(element, open);
+                add(element, withParameters, open);
             }
         } else if (value instanceof Collection<?> collection) {
-            collection.forEach(element -> add(element, open));
+            collection.forEach(element -> add(element, withParameters, open));
         } else if (value instanceof Map<?, ?> map) {
-            add(map.values(), open);
+            add(map.values(), withParameters, open);
         } else {
             open.add(value);
         }

@@ -5,14 +5,18 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.h2.command.query.Query;
+import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
 import org.h2.expression.Expression;
+import org.h2.expression.Subquery;
 import org.h2.expression.aggregate.Aggregate;
+import org.h2.expression.analysis.DataAnalysisOperation;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.Comparison;
 import org.h2.expression.condition.ConditionAndOr;
 import org.h2.expression.condition.ConditionInQuery;
+import org.h2.expression.condition.ExistsPredicate;
 import org.h2.result.ResultInterface;
 import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
@@ -119,5 +123,17 @@ public final class H2Expressions {
     /** Adds rows to H2's state of COUNT or AVG. */
     public static void addToCount(Object state, long rows) {
         H2Fields.COUNT.set(state, (Long) H2Fields.COUNT.get(state) + rows);
+    }
+
+    /** Returns the query of a scalar subquery, of EXISTS or of IN, and null for other parts of a plan. */
+    public static Query subqueryOf(Object part) {
+        if (part instanceof Subquery scalar) {
+            return scalar.getQuery();
+        }
+        return part instanceof ExistsPredicate || part instanceof ConditionInQuery ? subquery(part) : null;
+    }
+
+    public static Select queryOf(DataAnalysisOperation aggregate) {
+        return (Select) H2Fields.QUERY_OF_AGGREGATE.get(aggregate);
     }
 }

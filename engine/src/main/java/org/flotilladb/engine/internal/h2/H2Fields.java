@@ -161,6 +161,25 @@ enum H2Fields {
     DEFAULT_EXPRESSION("defaultExpression", "table.Column", "schema.Domain"),
     ON_UPDATE_EXPRESSION("onUpdateExpression", "table.Column", "schema.Domain"),
     SUBQUERY("query", "expression.condition.PredicateWithSubquery"),
+    QUERY_OF_AGGREGATE("select", "expression.analysis.DataAnalysisOperation"),
+
+    // Plans.
+    FIRST_TABLE("topTableFilter", "command.query.Select"),
+    QUERY_CONDITION("condition", "command.query.Select"),
+    HAVING_POSITION("havingIndex", "command.query.Select"),
+    NEXT_TABLE("join", "table.TableFilter"),
+    FILTER_CONDITION("filterCondition", "table.TableFilter"),
+    JOIN_CONDITION("joinCondition", "table.TableFilter"),
+    IS_OUTER("joinOuter", "table.TableFilter"),
+    IS_WITHIN_OUTER("joinOuterIndirect", "table.TableFilter"),
+    HAS_CHECKED_REUSE("cacheableChecked", "command.query.Query"),
+    RANGE_MIN("min", "table.RangeTable"),
+    RANGE_MAX("max", "table.RangeTable"),
+    RANGE_STEP("step", "table.RangeTable"),
+    VIEW_MASKS("indexMasks", "index.RegularQueryExpressionIndex"),
+    VIEW_PARAMETERS("originalParameters", "index.QueryExpressionIndex"),
+    PLANS_OF_VIEWS("viewIndexCache", "engine.SessionLocal"),
+    PLANS_OF_DERIVED_TABLES("derivedTableIndexCache", "engine.SessionLocal"),
 
     // Searches and results.
     EXTERNAL_ROWS("external", "result.LocalResult"),

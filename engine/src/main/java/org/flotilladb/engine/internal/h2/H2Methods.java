@@ -8,6 +8,7 @@ import org.h2.message.DbException;
 /** The private methods of H2 that the engine calls, like {@link H2Fields}. Each name is unique in its class. Safe for many threads. */
 enum H2Methods {
     RECOMPILE("recompileIfRequired", "command.CommandContainer"),
+    INDEX_SORTS("getIndexSorts", "command.query.Select"),
     SET_COLUMNS("setColumns", "table.Table"),
     REGEXP_FLAGS("makeRegexpFlags", "expression.function.RegexpFunction"),
     ADD_TO_AGGREGATE("add", "expression.aggregate.AggregateData"),

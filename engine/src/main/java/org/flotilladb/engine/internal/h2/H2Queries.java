@@ -1,8 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
+import org.h2.expression.Expression;
 import org.h2.expression.function.table.TableFunction;
 import org.h2.index.Cursor;
 import org.h2.index.IndexCondition;
@@ -14,6 +17,7 @@ import org.h2.result.ResultInterface;
 import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
 import org.h2.table.FunctionTable;
+import org.h2.table.RangeTable;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
@@ -142,5 +146,52 @@ public final class H2Queries {
     public static void setRows(LocalResult result, ResultExternal rows, long count) {
         H2Fields.EXTERNAL_ROWS.set(result, rows);
         H2Fields.ROW_COUNT.set(result, count);
+    }
+
+    public static boolean hasHaving(Select select) {
+        return (Integer) H2Fields.HAVING_POSITION.get(select) >= 0;
+    }
+
+    public static boolean hasConstantBounds(RangeTable range) {
+        return Stream.of(H2Fields.RANGE_MIN, H2Fields.RANGE_MAX, H2Fields.RANGE_STEP)
+                .allMatch(field -> !(field.get(range) instanceof Expression bound) || bound.isConstant());
+    }
+
+    /** Lets H2 keep the result of a query that it has not yet run, without checking that the query is deterministic. */
+    public static void keepResult(Query query) {
+        H2Fields.HAS_CHECKED_REUSE.set(query, true);
+    }
+
+    /** Returns the conditions for an index of a table that H2 derives from an expression. */
+    public static List<IndexCondition> indexConditionsOf(Expression condition, TableFilter filter) {
+        List<IndexCondition> all = indexConditions(filter);
+        int count = all.size();
+        try {
+            condition.createIndexConditions(filter.getSession(), filter);
+            return List.copyOf(all.subList(count, all.size()));
+        } finally {
+            all.subList(count, all.size()).clear();
+        }
+    }
+
+    /** The expressions or the query with the values that a condition searches for. */
+    public static List<?> operands(IndexCondition condition) {
+        return condition.getExpressionList() != null
+                ? condition.getExpressionList()
+                : Stream.of(condition.getExpression(), condition.getExpressionQuery())
+                        .filter(Objects::nonNull)
+                        .toList();
+    }
+
+    /** Returns the indexes that would give the order of a query, or its first columns, if this table came first. */
+    @SuppressWarnings("unchecked")
+    public static List<IndexSort> indexSorts(Select select, TableFilter first) {
+        TableFilter present = select.getTopTableFilter();
+        H2Fields.FIRST_TABLE.set(select, first);
+        try {
+            return Objects.requireNonNullElse((List<IndexSort>) H2Methods.INDEX_SORTS.call(select), List.of());
+        } finally {
+            H2Fields.FIRST_TABLE.set(select, present);
+        }
     }
 }

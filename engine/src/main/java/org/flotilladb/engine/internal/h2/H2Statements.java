@@ -10,6 +10,7 @@ import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterTableAddConstraint;
 import org.h2.command.ddl.CreateTableData;
+import org.h2.command.dml.Delete;
 import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
 import org.h2.engine.DbObject;
@@ -18,6 +19,7 @@ import org.h2.expression.ParameterInterface;
 import org.h2.schema.Schema;
 import org.h2.table.Column;
 import org.h2.table.Table;
+import org.h2.table.TableFilter;
 
 /** The private parts of H2's parsed writes and DDL statements. Stateless. */
 public final class H2Statements {
@@ -44,6 +46,14 @@ public final class H2Statements {
     /** May be null. */
     public static Expression limit(Prepared updateOrDelete) {
         return (Expression) H2Fields.WRITE_LIMIT.get(updateOrDelete);
+    }
+
+    /** Whether the statement is an UPDATE or DELETE of all rows that meet its condition in this table, so that their order is of no account. */
+    public static boolean changesAllRowsOf(Prepared statement, TableFilter filter) {
+        boolean isTarget = statement instanceof Update update
+                ? update.getTableFilter() == filter
+                : statement instanceof Delete delete && delete.getTableFilter() == filter;
+        return isTarget && limit(statement) == null;
     }
 
     /** Whether an UPDATE gives a column a value, also by ON UPDATE or as a generated column. */

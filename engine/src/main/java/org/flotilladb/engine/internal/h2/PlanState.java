@@ -4,12 +4,16 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.List;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.CreateTable;
 import org.h2.command.ddl.DefineCommand;
+import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.dml.Explain;
 import org.h2.command.dml.Insert;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.command.query.SelectUnion;
 import org.h2.engine.Database;
+import org.h2.expression.Expression;
 import org.h2.index.QueryExpressionIndex;
 import org.h2.index.RecursiveIndex;
 import org.h2.result.ResultInterface;
@@ -41,7 +45,8 @@ public final class PlanState {
             keepNoRowOfViews(query);
         }
         running.plansLate = statement instanceof DefineCommand;
-        if (adapt(running)) {
+        PlanSurvey survey = adapt(running);
+        if (survey.hasLateQuery || survey.hasLateRecursion) {
             running.plansLate = true;
             running.readsHistory |= CommandTree.any(statement, StatementEffects::readsHistoryRows);
             running.locksLate = running.locksRows();
@@ -51,27 +56,73 @@ public final class PlanState {
             // cancellation.
             SCANNED_ROWS.set(statement, 1);
         }
+        if (survey.table != null
+                && !survey.hasLateQuery
+                && !running.readsHistory
+                && mayImprove(running, survey.parts)) {
+            survey.table.improvePlans(running.session(), running, survey.parts);
+            survey.parts.filters().forEach(filter -> sortLockedRows(filter.getSelect()));
+        }
     }
 
-    /** Returns whether a part is missing, because H2 plans recursions, FINAL TABLE and SET only when they run. */
-    private static boolean adapt(RunningCommand running) {
-        Prepared statement = running.statement();
-        boolean[] isIncomplete = {false};
-        boolean[] hasMatch = {false};
-        CommandTree.visitPlan(statement, part -> {
+    /** The text of a view's plan becomes its definition, and a lookup by key has only one plan. */
+    private static boolean mayImprove(RunningCommand running, PlanParts parts) {
+        Prepared statement =
+                running.statement() instanceof Explain explain ? explain.getCommand() : running.statement();
+        return statement instanceof Query query
+                ? running.isExplained()
+                        || !parts.subqueries().isEmpty()
+                        || parts.filters().size() > 1
+                        || !KeyLookups.isLookup(query)
+                : statement instanceof DataChangeStatement || statement instanceof CreateTable;
+    }
+
+    /** What a walk through a plan has found. H2 plans recursions, FINAL TABLE and SET only when they run. */
+    private static final class PlanSurvey {
+        final PlanParts parts = new PlanParts(new ArrayList<>(), new ArrayList<>());
+        PlanParts.PlannedTable table;
+        boolean hasLateQuery;
+        boolean hasLateRecursion;
+        boolean readsHistory;
+        boolean hasMatch;
+
+        PlanSurvey(Prepared statement) {
+            CommandTree.visitPlan(statement, this::adapt);
+            if (hasMatch) {
+                CancellableMatch.install(statement);
+            }
+        }
+
+        private void adapt(Object part) {
             if (part instanceof TableFilter filter) {
                 RestartingCursor.install(filter);
+                parts.filters().add(filter);
+                table = filter.getTable() instanceof PlanParts.PlannedTable planned ? planned : table;
+            } else if (H2Expressions.subqueryOf(part) != null) {
+                parts.subqueries().add((Expression) part);
             }
             sortLockedRows(part);
-            running.readsHistory |= StatementEffects.readsHistoryRows(part);
-            hasMatch[0] |= CancellableMatch.replaces(part);
-            isIncomplete[0] |= (part instanceof RecursiveIndex recursion && recursion.getQuery() == null)
-                    || (part instanceof Select select && select.getTopTableFilter() == null);
-        });
-        if (hasMatch[0]) {
-            CancellableMatch.install(statement);
+            readsHistory |= StatementEffects.readsHistoryRows(part);
+            hasMatch |= CancellableMatch.replaces(part);
+            hasLateRecursion |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;
+            hasLateQuery |= part instanceof Select select && select.getTopTableFilter() == null;
         }
-        return isIncomplete[0];
+    }
+
+    private static PlanSurvey adapt(RunningCommand running) {
+        PlanSurvey survey = new PlanSurvey(running.statement());
+        running.readsHistory |= survey.readsHistory;
+        return survey;
+    }
+
+    /** Prepares a further plan of a view for its first execution. */
+    public static PlanParts adapt(Query view) {
+        return new PlanSurvey(view).parts;
+    }
+
+    /** Makes the next execution of a statement look like its first one. */
+    static void planAgain(Prepared statement) {
+        SCANNED_ROWS.set(statement, 0);
     }
 
     /**
@@ -148,8 +199,8 @@ public final class PlanState {
      * Called after a statement that has ended early, or has run within another. H2 would take the rows of an unfinished recursion for the
      * result of the next one, and would give the outer statement the rows of a view as the inner one has seen them.
      */
-    public static void forget(Prepared statement) {
-        CommandTree.visitPlan(statement, part -> {
+    public static void forget(Object statementOrPart) {
+        CommandTree.visitPlan(statementOrPart, part -> {
             if (part instanceof CTE table) {
                 table.setRecursiveResult(null);
             } else if (part instanceof Query query) {

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -21,10 +22,13 @@ import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTable;
 import org.h2.command.ddl.DefineCommand;
 import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.dml.ExecuteProcedure;
+import org.h2.command.dml.Explain;
 import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.Parameter;
 import org.h2.result.Row;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
@@ -85,6 +89,11 @@ public final class RunningCommand {
     /** Null before the first call of {@link #once}. */
     private Map<Object, Kept> kept;
 
+    private final StatementWork work = new StatementWork();
+    /** Null before the first call of {@link #runsCode}. */
+    private Boolean runsCode;
+    /** Null, or what EXPLAIN adds to the text of H2. */
+    Supplier<String> explanation;
     /** Null before the first call of {@link #locksRows}. */
     private Boolean locksRows;
     /** What the reads of the statement see of the write buffer. Null: all. */
@@ -224,6 +233,9 @@ public final class RunningCommand {
             if (each.onEnd != null) {
                 each.onEnd.run();
             }
+            if (each.work.deservesNewPlan || each.explanation != null) {
+                PlanState.planAgain(each.statement);
+            }
             if (each.isNested()) {
                 PlanState.forget(each.statement);
                 each.outer.limitReuse();
@@ -280,6 +292,47 @@ public final class RunningCommand {
         return command;
     }
 
+    SessionLocal session() {
+        return session;
+    }
+
+    public StatementWork work() {
+        return work;
+    }
+
+    /** The parameters that the caller has set. Those of a procedure get their values later. */
+    public List<Parameter> parameters() {
+        return Objects.requireNonNullElse(
+                (command == null ? statement : CommandTree.first(command)).getParameters(), List.of());
+    }
+
+    /** Returns whether H2 has parsed the statement for this execution alone, as it does with LIKE. */
+    public boolean isPlannedForEachRun() {
+        return command != null
+                && !(CommandTree.first(command) instanceof ExecuteProcedure)
+                && H2Fields.PLANS_ALWAYS.isSet(CommandTree.first(command));
+    }
+
+    public boolean isExplained() {
+        return command != null && CommandTree.first(command) instanceof Explain;
+    }
+
+    public void addToExplanation(Supplier<String> text) {
+        explanation = text;
+    }
+
+    /** Returns whether a function or trigger may change variables or tables while the statement runs. */
+    public boolean runsCode() {
+        if (runsCode == null) {
+            runsCode = CommandTree.any(
+                    statement,
+                    part -> StatementEffects.hasEffects(part)
+                            || StatementEffects.passesConnection(part)
+                            || (part instanceof DataChangeStatement change && StatementEffects.tablesRunCode(change)));
+        }
+        return runsCode;
+    }
+
     /** Returns whether another statement of the session has caused this one. */
     public boolean isNested() {
         return session != null && outer != null && outer.session == session;
@@ -307,6 +360,10 @@ public final class RunningCommand {
         if (running != null && running.plansLate && filter.getSelect() != null) {
             CancellableMatch.install(filter.getSelect());
         }
+    }
+
+    public boolean hasRead() {
+        return hasRead;
     }
 
     /** Returns true once, at the first access of the statement to the key space. */
@@ -443,9 +500,19 @@ public final class RunningCommand {
         return running == null || running.scope == ROW_CHECKS ? NEVER : 0;
     }
 
+    /** Returns whether a constraint, default or trigger of a row runs now. */
+    public boolean checksRow() {
+        return scope == ROW_CHECKS;
+    }
+
+    /** Changes when all results that the statement has kept become outdated. */
+    public long resultsId() {
+        return dataId;
+    }
+
     /** Returns whether the statement sees the table as in its earlier reads. */
     public boolean mayReuseRows(Table table) {
-        return hasRead && !(scope == null ? written.contains(table) : scope.table == null);
+        return !(scope == null ? written.contains(table) : scope.table == null);
     }
 
     /** Returns whether all reads of the statement see the same rows, whenever they happen. */

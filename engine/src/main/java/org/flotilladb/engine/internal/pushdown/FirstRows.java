@@ -7,6 +7,7 @@ import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.plan.IndexOrder;
 import org.flotilladb.engine.internal.pushdown.BestRows.Kept;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.h2.command.query.Select;

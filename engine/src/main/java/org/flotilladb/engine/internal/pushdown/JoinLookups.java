@@ -137,7 +137,7 @@ final class JoinLookups {
     /** Returns the rows for the current outer row, or null if the caller must search. */
     Matches find(SessionLocal session, SearchPlan plan, int usedBefore) {
         RunningCommand running = RunningCommand.of(session);
-        if (running == null || !running.mayReuseRows(filter.getTable())) {
+        if (running == null || !running.hasRead() || !running.mayReuseRows(filter.getTable())) {
             return null;
         }
         if (running != statement) {

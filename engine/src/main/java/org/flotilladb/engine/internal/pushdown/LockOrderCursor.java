@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.plan.IndexOrder;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;

@@ -3,9 +3,9 @@ package org.flotilladb.engine.internal.pushdown;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Queries;
-import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SearchValues;
+import org.flotilladb.engine.internal.plan.HashingCursor;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.command.query.AllColumnsForPlan;
@@ -22,8 +22,7 @@ import org.h2.table.TableFilter;
  * Replaces the cursor through which a statement of H2 searches an index, because H2 does not tell the index which query is searching. The
  * plan and its indexes remain the same. Used by the thread of the session.
  */
-public class PushdownCursor extends RestartingCursor implements RowsAhead {
-    final TableFilter filter;
+public class PushdownCursor extends HashingCursor implements RowsAhead {
     private final AllColumnsForPlan namedColumns;
     boolean reverse;
     /** Null if all searches are left to H2. */
@@ -46,7 +45,7 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
     private boolean hasSearched;
 
     PushdownCursor(TableFilter filter, AllColumnsForPlan namedColumns) {
-        this.filter = filter;
+        super(filter);
         this.namedColumns = namedColumns;
     }
 
@@ -70,7 +69,7 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
     }
 
     @Override
-    public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
+    protected boolean search(SessionLocal session, ArrayList<IndexCondition> conditions) {
         if (!hasSearched) {
             hasSearched = true;
             RunningCommand.searchBegins(session, filter);
@@ -80,8 +79,7 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
         found = null;
         boolean isOneRange = isOneRange(conditions);
         if (index == null || !index.pushesDown(session)) {
-            super.find(session, conditions);
-            return;
+            return super.search(session, conditions);
         }
         if (plan == null) {
             plan = new SearchPlan(filter, reverse, conditions.size(), index.layout(), namedColumns);
@@ -94,23 +92,24 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
                 prepare(session, conditions);
                 return index.find(session, getStart(), getEnd(), plan.next(session, false, 0));
             });
-            return;
+            return false;
         }
         prepare(session, conditions);
         Object listed = isOneRange ? null : H2Queries.inColumn(this);
         if (isAlwaysFalse() || listed instanceof Column[]) {
             // After prepare(), H2's own next() searches for a list of rows.
-            return;
+            return true;
         }
         Search search = plan.next(session, listed == null, usedBefore);
         if (listed instanceof Column column) {
             found = new ListCursor(session, filter.getIndex(), this, column, search);
-            return;
+            return true;
         }
         found = firstRows == null ? null : firstRows.find(session, this, search, each -> open(session, each));
         if (found == null) {
             open(session, search);
         }
+        return true;
     }
 
     private Cursor open(SessionLocal session, Search search) {
@@ -128,9 +127,9 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
     }
 
     @Override
-    public boolean next() {
+    protected boolean nextOfSearch() {
         if (found == null) {
-            return super.next();
+            return super.nextOfSearch();
         }
         if (found.next()) {
             taken += taken < Integer.MAX_VALUE ? 1 : 0;
@@ -142,17 +141,23 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
     }
 
     @Override
-    public Row get() {
-        return found == null ? super.get() : found.get();
+    protected Row rowOfSearch() {
+        return found == null ? super.rowOfSearch() : found.get();
     }
 
     @Override
-    public SearchRow getSearchRow() {
-        return found == null ? super.getSearchRow() : found.getSearchRow();
+    protected SearchRow entryOfSearch() {
+        return found == null ? super.entryOfSearch() : found.getSearchRow();
     }
 
     @Override
     public List<Row> ahead(int count) {
+        List<Row> hashed = hashedAhead(
+                count,
+                outer -> H2Queries.cursor(outer) instanceof PushdownCursor cursor ? cursor.ahead(count) : List.of());
+        if (hashed != null) {
+            return hashed;
+        }
         List<Row> rows = found instanceof RowsAhead cursor ? cursor.ahead(count) : List.of();
         if (lookups == null || rows.size() == count) {
             return rows;

@@ -37,6 +37,7 @@ import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.internal.table.QueryOptions;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -47,14 +48,12 @@ import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 import org.h2.util.DateTimeUtils;
 import org.h2.util.TimeZoneProvider;
-import org.h2.util.Utils;
 
 /**
  * The session of a user. The driver calls it, and it hands each statement to a {@link StatementLoop}.
  * Used by one thread at a time, except {@link #cancel}.
  */
 public final class FlotillaSession implements MovableSession {
-    private static final String PUSHDOWN_SETTING = "PUSHDOWN";
 
     /** The setting that names a moment of the past, in which the session then runs. */
     public static final String AS_OF = "AS_OF";
@@ -95,20 +94,15 @@ public final class FlotillaSession implements MovableSession {
         if (age != null) {
             staleness.allow(StalenessFunction.parseNs(age), System.nanoTime());
         }
-        boolean pushesDown = Utils.parseBoolean(h2Settings.remove(PUSHDOWN_SETTING), true, false);
+        QueryOptions options = QueryOptions.take(h2Settings);
         this.activity = database.activity().open(user.name(), SlowStatementLog.take(h2Settings), this::cancel);
         PastDatabases.Visit visit = null;
         try {
             visit = visit(h2Settings.remove(AS_OF), h2Settings.get("TIME ZONE"));
             this.connection = visit == null
-                    ? new MirrorConnection(database, user, h2Settings, staleness, pushesDown, activity)
+                    ? new MirrorConnection(database, user, h2Settings, staleness, options, activity)
                     : new MirrorConnection(
-                            visit.database(),
-                            visit.accountFor(user.name()),
-                            h2Settings,
-                            staleness,
-                            pushesDown,
-                            activity);
+                            visit.database(), visit.accountFor(user.name()), h2Settings, staleness, options, activity);
         } catch (SQLException | RuntimeException e) {
             try (PastDatabases.Visit unused = visit) {
                 activity.close();

@@ -13,6 +13,7 @@ import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.mirror.SessionUser;
+import org.flotilladb.engine.internal.table.QueryOptions;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -34,7 +35,7 @@ final class MirrorConnection {
     private final Map<String, String> settings;
     private final NamedStatements namedStatements = new NamedStatements();
     private final Staleness staleness;
-    private final boolean pushesDown;
+    private final QueryOptions options;
     private final SessionActivity activity;
     /** Null unless a node runs the session for a client. */
     private CommitGate gate;
@@ -62,14 +63,14 @@ final class MirrorConnection {
             SessionUser user,
             Map<String, String> settings,
             Staleness staleness,
-            boolean pushesDown,
+            QueryOptions options,
             SessionActivity activity)
             throws SQLException {
         this.database = database;
         this.user = user;
         this.settings = settings;
         this.staleness = staleness;
-        this.pushesDown = pushesDown;
+        this.options = options;
         this.activity = activity;
         CatalogMirror newest = database.mirror(user, null);
         try {
@@ -89,9 +90,7 @@ final class MirrorConnection {
         state.observeWith(activity);
         state.takeStaleness(staleness);
         state.useGate(gate);
-        if (!pushesDown) {
-            mirror.disablePushdown(session);
-        }
+        mirror.setOptions(session, options);
     }
 
     void useGate(CommitGate next) {

@@ -44,7 +44,7 @@ public final class ColumnSample {
         for (long[] column : columns) {
             long[] sorted = Arrays.copyOf(column, rows);
             Arrays.sort(sorted);
-            double distinct = distinct(sorted, Math.max(rows, tableRows));
+            double distinct = distinct(sorted, (double) rows / Math.max(rows, tableRows));
             result.add((int) Math.max(1, Math.min(100, Math.round(100 * distinct / Math.max(rows, tableRows)))));
         }
         return result;
@@ -54,7 +54,7 @@ public final class ColumnSample {
      * The estimator Duj1 of Haas and Stokes (IBM Research Report RJ 10025), which PostgreSQL also uses. From the values
      * that occur once in the sample it estimates how many other values exist outside the sample.
      */
-    private static double distinct(long[] sorted, long tableRows) {
+    static double distinct(long[] sorted, double sampledShare) {
         int distinct = 0;
         int once = 0;
         for (int from = 0; from < sorted.length; ) {
@@ -67,6 +67,6 @@ public final class ColumnSample {
             from = to;
         }
         double sampled = sorted.length;
-        return sampled * distinct / (sampled - once + once * sampled / tableRows);
+        return sampled * distinct / (sampled - once + once * sampledShare);
     }
 }

@@ -79,7 +79,12 @@ public final class LiveStatistics {
         return rows();
     }
 
-    private synchronized long committedRows() {
+    /** Rises with each analysis by any process. */
+    synchronized long analysis() {
+        return stored == null ? 0 : stored.analysis();
+    }
+
+    synchronized long committedRows() {
         return baseRows + committedRows;
     }
 

@@ -83,7 +83,8 @@ public final class TableSampler {
         sample.add(row.hashes());
     }
 
-    private long estimate() {
+    /** Reads blocks of rows from all parts of the table, and returns its number of rows. */
+    long estimate() {
         sample = new ColumnSample();
         readBytes = 0;
         Long last = source.last(Long.MAX_VALUE);

@@ -14,13 +14,18 @@ import org.flotilladb.engine.internal.h2.ConstraintIndexes;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.PlanParts;
 import org.flotilladb.engine.internal.h2.QueryStreams;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
+import org.flotilladb.engine.internal.plan.Planner;
+import org.flotilladb.engine.internal.plan.SampledTable;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
+import org.flotilladb.engine.internal.statistics.SampleReader;
+import org.flotilladb.engine.internal.statistics.TableSample;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
@@ -44,6 +49,8 @@ import org.h2.table.Table;
 import org.h2.table.TableBase;
 import org.h2.table.TableType;
 import org.h2.value.TypeInfo;
+import org.h2.value.Value;
+import org.h2.value.ValueBigint;
 
 /**
  * A table of H2 whose rows and index entries are keys of the key space. The key of a row ends with its number: the primary key if that is
@@ -53,7 +60,8 @@ import org.h2.value.TypeInfo;
  * SessionState}. It passes the calls of H2 on: reads to its indexes, the steps of a change to {@link TableChanges}, writes to {@link
  * TableWriter}, and locks to {@link RowLocker} and {@link TableLocker}. Safe for many threads.
  */
-public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.Target, QueryStreams.StreamTarget {
+public class KeySpaceTable extends TableBase
+        implements TableRows, InsertChecks.Target, QueryStreams.StreamTarget, SampledTable, PlanParts.PlannedTable {
     private final MirrorContext mirror;
     private final Database h2;
     private final long physicalId;
@@ -524,6 +532,51 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     @Override
     public boolean isLockedExclusivelyBy(SessionLocal session) {
         return locker.exclusiveSession() == session;
+    }
+
+    // ---- plans ------------------------------------------------------------------------------------------------------
+
+    @Override
+    public void improvePlans(SessionLocal session, RunningCommand running, PlanParts parts) {
+        if (improvesPlans(session)) {
+            Planner.improve(session, running, parts);
+        }
+    }
+
+    @Override
+    public boolean improvesPlans(SessionLocal session) {
+        return mirror.options(session).improvesPlans() && !mirror.isDryRun();
+    }
+
+    /** Reads in a transaction of its own, so that the sample is no part of what the session has read. */
+    @Override
+    public TableSample sample(SessionLocal session) {
+        TableSample.Decoder decoder =
+                (reader, bytes) -> new StoredRow(0, bytes, types(), layout, reader, mirror.lobs());
+        // A session that accepts older rows must work without a majority.
+        return plannerStatistics.sample(
+                state(session).staleness().isAllowed()
+                        ? null
+                        : expectedRows -> mirror.transactions()
+                                .read(reader -> new SampleReader(reader, rowsPrefix).read(expectedRows, decoder)));
+    }
+
+    @Override
+    public Row rowWithNumber(SessionLocal session, long number) {
+        List<Row> found = rows.findAll(session, List.<Value[]>of(new Value[] {ValueBigint.get(number)}), null)
+                .get(0)
+                .rows();
+        return found.isEmpty() ? null : found.get(0);
+    }
+
+    @Override
+    public boolean hasEntries(Index index) {
+        return index instanceof EntryIndex;
+    }
+
+    @Override
+    public boolean isLocal() {
+        return mirror.keySpace().isOfThisProcess();
     }
 
     // ---- properties -------------------------------------------------------------------------------------------------

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +28,7 @@ public abstract class MirrorContext implements SessionMirror {
     private final TableResources tableResources;
     private final LobStorage lobs;
     private final ConcurrentHashMap<SessionLocal, SessionState> states = new ConcurrentHashMap<>();
-    private final Set<SessionLocal> withoutPushdown = ConcurrentHashMap.newKeySet();
+    private final ConcurrentHashMap<SessionLocal, QueryOptions> options = new ConcurrentHashMap<>();
     private final AtomicLong markIds = new AtomicLong();
     /** The marks of closed sessions. H2 keeps an entry for each of their ids, so new sessions use them again. */
     private final ConcurrentLinkedQueue<SavepointPositions> unusedMarks = new ConcurrentLinkedQueue<>();
@@ -186,13 +185,18 @@ public abstract class MirrorContext implements SessionMirror {
                         s -> new SessionState(this, catalogVersion, marks(), new TableNumbers(tableResources)));
     }
 
-    /** Makes H2 evaluate all rows of the session's queries itself. */
-    public void disablePushdown(SessionLocal session) {
-        withoutPushdown.add(session);
+    public void setOptions(SessionLocal session, QueryOptions chosen) {
+        if (!chosen.equals(QueryOptions.DEFAULT)) {
+            options.put(session, chosen);
+        }
+    }
+
+    QueryOptions options(SessionLocal session) {
+        return options.getOrDefault(session, QueryOptions.DEFAULT);
     }
 
     boolean pushesDown(SessionLocal session) {
-        return !withoutPushdown.contains(session);
+        return options(session).pushesDown();
     }
 
     private SavepointPositions marks() {
@@ -226,7 +230,7 @@ public abstract class MirrorContext implements SessionMirror {
 
     /** Removes the state of a session of H2 that was closed. */
     public void forget(SessionLocal session) {
-        withoutPushdown.remove(session);
+        options.remove(session);
         SessionState state = states.remove(session);
         if (state != null) {
             // H2 drops the temporary tables of a session after the end of its last transaction.

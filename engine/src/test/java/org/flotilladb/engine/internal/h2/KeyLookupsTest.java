@@ -34,7 +34,8 @@ class KeyLookupsTest {
                 "CREATE TABLE pair (a INT, b INT, PRIMARY KEY (a, b))",
                 "CREATE VIEW v AS SELECT * FROM t",
                 "CREATE VIEW on_v AS SELECT * FROM v",
-                "CREATE VIEW summed AS SELECT id, (SELECT SUM(o.n) FROM t o WHERE o.n = t.n) AS total FROM t");
+                "CREATE VIEW summed AS SELECT id, (SELECT SUM(o.n) FROM t o WHERE o.n = t.n) AS total FROM t",
+                "ANALYZE");
     }
 
     @AfterAll

@@ -92,7 +92,7 @@ final class PlanTree {
                 SqlToken next = SqlToken.at(tokens, i + 1);
                 query.title = token.upper() + (next.is("ALL") || next.is("DISTINCT") ? " " + next.upper() : "");
             }
-            if (token.isIn(BEFORE_TABLES)) {
+            if (token.isIn(BEFORE_TABLES) && !SqlToken.at(tokens, i - 1).is("DISTINCT")) {
                 tableAt = i;
             }
         }

@@ -1,8 +1,9 @@
-package org.flotilladb.engine.internal.pushdown;
+package org.flotilladb.engine.internal.plan;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.SearchValues;
+import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
@@ -16,15 +17,35 @@ import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
 
 /** Compares the order of one range of an index with that of its query. H2 knows only the order of the index's first columns. Stateless. */
-final class IndexOrder {
+public final class IndexOrder {
     private IndexOrder() {}
 
     /**
      * Returns by how many expressions of ORDER BY the range is sorted. The entries of an index are ordered by its columns, then by the row
      * number. A column that has one value does not matter.
      */
-    static int sortedKeys(TableFilter filter, List<IndexCondition> conditions, boolean reverse) {
-        Index index = filter.getIndex();
+    public static int sortedKeys(TableFilter filter, List<IndexCondition> conditions, boolean reverse) {
+        return sortedKeys(filter, filter.getIndex(), conditions, reverse);
+    }
+
+    /** Whether a query of one table with ORDER BY and a limit can stop early in a range of this index. */
+    static boolean givesOrder(TableFilter filter, Index index, List<IndexCondition> conditions) {
+        Select select = filter.getSelect();
+        if (select == null
+                || select.getSortOrder() == null
+                || select.getFetch() == null
+                || !(filter.getTable() instanceof SampledTable)
+                || conditions.stream().anyMatch(SearchValues::isList)) {
+            return false;
+        }
+        List<IndexCondition> used = conditions.stream()
+                .filter(each -> !each.isAlwaysFalse() && index.getColumnIndex(each.getColumn()) >= 0)
+                .toList();
+        int keys = select.getSortOrder().getSortTypes().length;
+        return sortedKeys(filter, index, used, false) == keys || sortedKeys(filter, index, used, true) == keys;
+    }
+
+    private static int sortedKeys(TableFilter filter, Index index, List<IndexCondition> conditions, boolean reverse) {
         List<IndexColumn> columns =
                 new ArrayList<>(index.getIndexType().isScan() ? List.of() : List.of(index.getIndexColumns()));
         int main = filter.getTable().getMainIndexColumn();
@@ -48,7 +69,7 @@ final class IndexOrder {
      * Returns whether {@link #sortedKeys} holds for a prepared search. A value of another type may equal several values of a column, as a CHAR
      * equals texts with trailing blanks.
      */
-    static boolean holdsFor(SessionLocal session, IndexCursor search, List<IndexCondition> conditions) {
+    public static boolean holdsFor(SessionLocal session, IndexCursor search, List<IndexCondition> conditions) {
         for (IndexCondition condition : conditions) {
             if (condition.getCompareType() == Comparison.EQUAL
                     && condition.getColumn().getColumnId() >= 0

@@ -1,0 +1,260 @@
+package org.flotilladb.engine.internal.plan;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.SearchValues;
+import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.plan.Conjunct.Equality;
+import org.flotilladb.engine.keyspace.TransactionMode;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.index.Index;
+import org.h2.index.IndexCondition;
+import org.h2.index.QueryExpressionIndex;
+import org.h2.index.RegularQueryExpressionIndex;
+import org.h2.table.Column;
+import org.h2.table.IndexHints;
+import org.h2.table.QueryExpressionTable;
+import org.h2.table.TableFilter;
+import org.jspecify.annotations.Nullable;
+
+/** A table, a view or an outer join in parentheses, with the conditions that can restrict it. For one planning. */
+final class JoinInput {
+    /** An equality that selects one of few rows, as far as nothing is known. */
+    private static final double UNKNOWN_EQUAL_SHARE = 0.1;
+
+    /** @param needs the other inputs whose rows it needs */
+    private record Bound(IndexCondition condition, long needs) {}
+
+    /** One search, for one row of the inputs before. */
+    private record Access(Index index, double costNs, double foundRows) {}
+
+    /** @param buildNs infinite without a key, or without enough memory */
+    private record Choice(Access access, double keptRows, double buildNs, double hashedRows) {}
+
+    final TableFilter filter;
+    final long bit;
+    final boolean isOuter;
+
+    /** The inputs that the ON of an outer join names. */
+    long needs;
+    /** The inputs with which it shares a condition. */
+    long neighbors;
+
+    final TableEstimates estimates;
+
+    private final Planner planner;
+    private final JoinGraph graph;
+    private final List<Conjunct> conditions = new ArrayList<>();
+    private final Map<Conjunct, List<Bound>> bounds = new IdentityHashMap<>();
+    private final Map<List<Object>, Choice> choices = new HashMap<>();
+    private double ownShare = -1;
+
+    JoinInput(Planner planner, JoinGraph graph, TableFilter filter, long bit, boolean isOuter) {
+        this.planner = planner;
+        this.graph = graph;
+        this.filter = filter;
+        this.bit = bit;
+        this.isOuter = isOuter;
+        this.estimates = new TableEstimates(planner, filter, true);
+    }
+
+    void add(Conjunct condition) {
+        long others = graph.inputsOf(condition) & ~bit;
+        neighbors |= others;
+        conditions.add(condition);
+        List<IndexCondition> found = filter.getNestedJoin() != null || !planner.maySearchWith(condition)
+                ? List.of()
+                : H2Queries.indexConditionsOf(condition.expression(), filter);
+        bounds.put(
+                condition, found.stream().map(each -> new Bound(each, others)).toList());
+    }
+
+    /** The conditions for an index once these inputs have been read. */
+    ArrayList<IndexCondition> bounds(long before) {
+        ArrayList<IndexCondition> usable = new ArrayList<>();
+        for (Conjunct each : conditions) {
+            for (Bound bound : boundsOf(each)) {
+                if ((bound.needs & ~before) == 0) {
+                    usable.add(bound.condition);
+                }
+            }
+        }
+        if (filter.getTable() instanceof QueryExpressionTable && usable.size() > 1) {
+            usable.removeIf(SearchValues::isList);
+        }
+        return usable;
+    }
+
+    private List<Bound> boundsOf(Conjunct condition) {
+        return bounds.getOrDefault(condition, List.of());
+    }
+
+    /** @param index null for the cheapest one */
+    JoinStep step(long before, double outerRows, @Nullable Index index) {
+        Choice choice = choices.computeIfAbsent(
+                Arrays.asList(before & neighbors, index), key -> choose(before & neighbors, index));
+        double searchingNs = outerRows * choice.access.costNs;
+        double hashingNs = choice.buildNs + outerRows * (1 + choice.hashedRows) * StepCosts.PROBE_NS;
+        boolean hashes = before != 0 && hashingNs < searchingNs;
+        return new JoinStep(
+                choice.access.index,
+                outerRows,
+                outerRows * (hashes ? choice.hashedRows : choice.access.foundRows),
+                outerRows * (isOuter ? Math.max(1, choice.keptRows) : choice.keptRows),
+                hashes ? hashingNs : searchingNs,
+                hashes);
+    }
+
+    private Choice choose(long before, @Nullable Index index) {
+        if (filter.getNestedJoin() != null) {
+            Planner.Estimate nested = planner.ofChain(filter.getNestedJoin(), true);
+            return new Choice(new Access(filter.getIndex(), nested.costNs(), 1), 1, Double.POSITIVE_INFINITY, 0);
+        }
+        List<Conjunct> joining = conditions.stream()
+                .filter(each -> (graph.inputsOf(each) & ~bit) != 0 && (graph.inputsOf(each) & ~bit & ~before) == 0)
+                .toList();
+        boolean hasKey = filter.getIndexHints() == null
+                && joining.stream().anyMatch(each -> each.keyOf(planner.running, filter) != null);
+        return filter.getIndex() instanceof RegularQueryExpressionIndex
+                ? chooseForView(before, joining, hasKey)
+                : chooseForTable(before, joining, hasKey, index);
+    }
+
+    private Choice chooseForTable(long before, List<Conjunct> joining, boolean hasKey, @Nullable Index index) {
+        double ownRows = estimates.rows() * ownShare();
+        double hashedRows = ownRows * keyShare(joining);
+        double keptRows = hashedRows * otherShare(joining);
+        Access access = index != null ? access(index, bounds(before)) : cheapest(bounds(before));
+        Access fixed = access(access.index, bounds(0));
+        double readNs = fixed.costNs == access.costNs ? access.costNs : scan().costNs;
+        double buildNs = readNs + ownRows * StepCosts.HASH_ROW_NS;
+        if (ownRows * (estimates.rowBytes() + RowHashTable.SLOT_BYTES) > KeptMemory.MAX_STATEMENT_BYTES / 2.0) {
+            // The table keeps only row numbers, which saves nothing beside an index.
+            buildNs = readNs == access.costNs ? 4 * buildNs : Double.POSITIVE_INFINITY;
+        }
+        return new Choice(access, keptRows, hasKey ? buildNs : Double.POSITIVE_INFINITY, hashedRows);
+    }
+
+    private Access scan() {
+        double rows = estimates.rows();
+        StepCosts costs = StepCosts.of(filter.getTable());
+        Index index = filter.getIndex() instanceof QueryExpressionIndex
+                ? filter.getIndex()
+                : filter.getTable().getScanIndex(planner.session);
+        return new Access(index, costs.rangeNs() + rows * costs.scanRowNs(), rows);
+    }
+
+    boolean maySearch(Index index, List<IndexCondition> usable) {
+        IndexHints hints = filter.getIndexHints();
+        return !index.getIndexType().isScan()
+                && !index.getIndexType().isSpatial()
+                && !(index.getIndexType().isHash() && !(index.getTable() instanceof SampledTable))
+                && (hints == null || hints.allowIndex(index))
+                && estimates.use(index, usable) != null;
+    }
+
+    private Access cheapest(List<IndexCondition> usable) {
+        Access best = null;
+        for (Index index : filter.getTable().getIndexes()) {
+            Access access = maySearch(index, usable) ? access(index, usable) : null;
+            if (access != null && (best == null || access.costNs < best.costNs)) {
+                best = access;
+            }
+        }
+        // Each row that a serializable transaction reads can make it fail.
+        boolean avoidsScan = filter.getIndexHints() != null
+                || TransactionModes.isolation(planner.session) == TransactionMode.Isolation.SERIALIZABLE;
+        Access scan = access(scan().index, usable);
+        return best != null && (avoidsScan || best.costNs <= scan.costNs) ? best : scan;
+    }
+
+    private Access access(Index index, List<IndexCondition> usable) {
+        Planner.Estimate search = planner.ofSearch(estimates, index, usable, graph.covers(filter, index));
+        return new Access(index, search.costNs(), search.rows());
+    }
+
+    private Choice chooseForView(long before, List<Conjunct> joining, boolean hasKey) {
+        Access searched = ofView(bounds(before));
+        Access whole = ofView(bounds(0));
+        double share = 1;
+        for (Conjunct each : conditions) {
+            boolean applies = (graph.inputsOf(each) & ~bit & ~before) == 0 && !each.isImplied();
+            if (applies && boundsOf(each).isEmpty()) {
+                share *= each.equality() == null ? TableEstimates.UNKNOWN_SHARE : UNKNOWN_EQUAL_SHARE;
+            }
+        }
+        // A view that takes no conditions, for example because of its limit, returns all its rows for each search.
+        double hashedRows = hasKey && searched.foundRows >= whole.foundRows ? 1 : searched.foundRows;
+        double buildNs = whole.costNs + whole.foundRows * StepCosts.HASH_ROW_NS;
+        return new Choice(searched, hashedRows * share, hasKey ? buildNs : Double.POSITIVE_INFINITY, hashedRows);
+    }
+
+    private Access ofView(List<IndexCondition> usable) {
+        QueryExpressionIndex plan = planner.planOfView(filter, usable);
+        Planner.Estimate estimate = planner.estimate(plan.getQuery(), !usable.isEmpty());
+        return new Access(plan, estimate.costNs() + estimate.rows() * StepCosts.PROBE_NS, estimate.rows());
+    }
+
+    /** The share of the rows that meet the conditions which need no other input. */
+    private double ownShare() {
+        if (ownShare < 0) {
+            List<Expression> evaluated = new ArrayList<>();
+            List<IndexCondition> ofEvaluated = new ArrayList<>();
+            List<IndexCondition> ofOthers = new ArrayList<>();
+            double share = 1;
+            for (Conjunct each : conditions) {
+                if ((graph.inputsOf(each) & ~bit) != 0) {
+                    continue;
+                }
+                boolean isEvaluated = estimates.canEvaluate(each);
+                boundsOf(each).forEach(bound -> (isEvaluated ? ofEvaluated : ofOthers).add(bound.condition));
+                if (isEvaluated) {
+                    evaluated.add(each.expression());
+                } else if (boundsOf(each).isEmpty()) {
+                    share *= each.equality() == null ? TableEstimates.UNKNOWN_SHARE : UNKNOWN_EQUAL_SHARE;
+                }
+            }
+            ownShare =
+                    share * estimates.share(ofOthers) * estimates.sampledShare(evaluated, estimates.share(ofEvaluated));
+        }
+        return ownShare;
+    }
+
+    /** The share of the rows that the equalities with earlier inputs select for one of their rows. */
+    private double keyShare(List<Conjunct> joining) {
+        List<Column> columns = new ArrayList<>();
+        double outerValues = Double.POSITIVE_INFINITY;
+        for (Conjunct each : joining) {
+            Equality key = each.keyOf(planner.running, filter);
+            if (key != null && !(key.left() instanceof ExpressionColumn)) {
+                return 1 / estimates.rows();
+            } else if (key != null) {
+                Column column = ((ExpressionColumn) key.left()).getColumn();
+                if (!columns.contains(column) && !hasOneValue(column)) {
+                    columns.add(column);
+                    outerValues = Double.POSITIVE_INFINITY;
+                }
+                outerValues = Math.min(outerValues, graph.distinct(key.right()));
+            }
+        }
+        // If the other side has more values, some of them find no row.
+        return 1 / Math.max(estimates.distinct(columns), columns.size() == 1 ? outerValues : 0);
+    }
+
+    private boolean hasOneValue(Column column) {
+        return bounds(0).stream().anyMatch(each -> TableEstimates.isEquality(each) && each.getColumn() == column);
+    }
+
+    private double otherShare(List<Conjunct> joining) {
+        long others = joining.stream()
+                .filter(each -> !each.isImplied() && each.keyOf(planner.running, filter) == null)
+                .count();
+        return Math.pow(TableEstimates.UNKNOWN_SHARE, others);
+    }
+}
