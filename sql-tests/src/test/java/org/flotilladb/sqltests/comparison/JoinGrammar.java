@@ -188,6 +188,9 @@ final class JoinGrammar {
             case 4 ->
                 "(" + left + " = " + right + " AND " + filter(one, false) + " OR " + filter(other, false) + " AND "
                         + right + " = " + left + " AND " + filter(one, false) + ")";
+            case 6 ->
+                "(" + left + ", " + one + ".b)" + oneOf(" = ", " IS NOT DISTINCT FROM ") + "(" + right + ", " + other
+                        + ".b)";
             case 5 -> left + " = " + right + " AND " + one + ".b" + oneOf(" = ", " <= ") + other + ".a";
             default -> left + " = " + right;
         };

@@ -89,6 +89,9 @@ public class PlansTest {
             150000 | SELECT SUM((SELECT id FROM sales s WHERE s.cents = p.id ORDER BY id DESC LIMIT 1)) FROM products p
             45000  | SELECT COUNT(*) FROM products p LEFT JOIN (shops h JOIN sales s ON s.shop = h.id AND s.cents < 9) ON s.product = p.id
             60000  | WITH RECURSIVE r(n) AS (VALUES 1 UNION ALL SELECT n + 1 FROM r WHERE n < 99) SELECT COUNT(n) FROM sales s LEFT JOIN r ON n = s.id
+            150000 | SELECT COUNT(*) FROM products p JOIN sales s ON (s.cents, s.code) = (p.id, p.code)
+            150000 | SELECT COUNT(*) FROM UNNEST(ARRAY(SELECT id FROM products)) u(x) JOIN sales s ON u.x = s.cents
+            120000 | SELECT COUNT(*) FROM sales s WHERE id IN (SELECT cents FROM sales o WHERE o.shop = s.shop)
             45000  | SELECT COUNT(*) FROM sales WHERE cents IN (SELECT cents + 1 FROM sales WHERE sold < CURRENT_DATE)
             """)
     void readsFewRows(long maxWork, String sql) throws SQLException {

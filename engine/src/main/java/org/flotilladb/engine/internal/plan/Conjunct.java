@@ -6,8 +6,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
+import org.h2.expression.ExpressionList;
 import org.h2.expression.condition.BetweenPredicate;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.Comparison;
@@ -31,9 +33,16 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
     private static final int MAX_BRANCHES = 64;
 
     /** The two sides of {@code =} or IS NOT DISTINCT FROM. */
-    record Equality(Expression left, Expression right, boolean matchesNull) {}
+    record Equality(Expression left, Expression right, boolean matchesNull) {
+        /** Null if a hash table cannot have such keys. */
+        @Nullable
+        ValueHash hash(SessionLocal session) {
+            return ValueHash.of(
+                    left.getType(), right.getType(), session.getDatabase().getCompareMode());
+        }
+    }
 
-    /** Splits a condition, and adds what each OR implies. */
+    /** Splits a condition, and adds what each OR and each equality of rows implies. */
     static List<Conjunct> of(RunningCommand running, @Nullable Expression condition) {
         List<Conjunct> all = new ArrayList<>();
         for (Expression each : operands(condition, true)) {
@@ -41,6 +50,7 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
             all.add(written);
             if (!written.facts.isVolatile) {
                 impliedByOr(running, each).forEach(implied -> all.add(implied(running, implied)));
+                written.equalFields().forEach(implied -> all.add(implied(running, implied)));
             }
         }
         return all;
@@ -128,6 +138,26 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
         return implied;
     }
 
+    /** Hibernate compares composite keys as rows. */
+    private List<Expression> equalFields() {
+        Equality rows = facts.hasQuery ? null : equality();
+        List<Expression> fields = new ArrayList<>();
+        if (rows != null
+                && rows.left instanceof ExpressionList left
+                && !left.isArray()
+                && rows.right instanceof ExpressionList right
+                && !right.isArray()) {
+            for (int i = 0; i < Math.min(left.getSubexpressionCount(), right.getSubexpressionCount()); i++) {
+                fields.add(new Comparison(
+                        H2Expressions.compareType(expression),
+                        left.getSubexpression(i),
+                        right.getSubexpression(i),
+                        false));
+            }
+        }
+        return fields;
+    }
+
     /** Whether it names columns of this table, and of no other. */
     boolean isAbout(TableFilter filter) {
         return !facts.columns.isEmpty() && facts.namesOnly(each -> each == filter);
@@ -177,7 +207,7 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
     @Nullable
     Equality keyOf(RunningCommand running, TableFilter filter) {
         Equality written = facts.isVolatile || facts.hasQuery ? null : equality();
-        if (written == null || !facts.names(filter)) {
+        if (written == null || written.left instanceof ExpressionList || !facts.names(filter)) {
             return null;
         }
         PartFacts left = new PartFacts(running, written.left);

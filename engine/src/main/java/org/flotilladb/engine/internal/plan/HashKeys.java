@@ -70,10 +70,7 @@ final class HashKeys {
     }
 
     private void addKey(Equality key, PartFacts ownSide, Predicate<PartFacts> isFixed) {
-        ValueHash hash = ValueHash.of(
-                key.left().getType(),
-                key.right().getType(),
-                filter.getSession().getDatabase().getCompareMode());
+        ValueHash hash = key.hash(filter.getSession());
         if (hash != null && isFixed.test(ownSide)) {
             keys.add(key);
             hashes.add(hash);

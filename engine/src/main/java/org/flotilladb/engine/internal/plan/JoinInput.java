@@ -120,7 +120,9 @@ final class JoinInput {
                 .filter(each -> (graph.inputsOf(each) & ~bit) != 0 && (graph.inputsOf(each) & ~bit & ~before) == 0)
                 .toList();
         boolean hasKey = filter.getIndexHints() == null
-                && joining.stream().anyMatch(each -> each.keyOf(planner.running, filter) != null);
+                && joining.stream()
+                        .map(each -> each.keyOf(planner.running, filter))
+                        .anyMatch(key -> key != null && key.hash(planner.session) != null);
         return filter.getIndex() instanceof RegularQueryExpressionIndex
                 ? chooseForView(before, joining, hasKey)
                 : chooseForTable(before, joining, hasKey, index);

@@ -20,8 +20,11 @@ import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.condition.ConditionInQuery;
 import org.h2.message.DbException;
+import org.h2.result.LocalResult;
 import org.h2.value.DataType;
 import org.h2.value.Value;
+import org.h2.value.ValueBoolean;
+import org.h2.value.ValueNull;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the values of a subquery for each combination of the outer values that it names. Used by the thread of the session. */
@@ -33,7 +36,9 @@ final class SubqueryResults extends ReplacedExpression {
 
     /** The state of one statement. The plan does not refer to it, so it ends with that statement. */
     private static final class Results implements RunningCommand.Kept {
-        final Map<List<Value>, Value> values = new HashMap<>();
+        /** A value, or for a plain IN the rows of its query. */
+        final Map<List<Value>, Object> values = new HashMap<>();
+
         final List<Expression> key = new ArrayList<>();
 
         @Nullable
@@ -86,15 +91,57 @@ final class SubqueryResults extends ReplacedExpression {
         Results results = RunningCommand.once(session, this, Results::new);
         List<Value> key =
                 ++results.evaluations < ShortcutProbe.rows(FIRST_KEPT) ? null : keyOf(session, running, results);
-        Value known = key == null ? null : results.values.get(key);
-        if (Shortcut.KEPT_SUBQUERY.countIf(known != null)) {
-            return Objects.requireNonNull(known);
+        if (key == null) {
+            return original.getValue(session);
+        }
+        Object result = results.values.get(key);
+        if (!Shortcut.KEPT_SUBQUERY.countIf(result != null)) {
+            result = compute(session, results, key);
+        }
+        return result instanceof LocalResult rows ? isIn(session, rows) : (Value) Objects.requireNonNull(result);
+    }
+
+    private Object compute(SessionLocal session, Results results, List<Value> key) {
+        if (isPlainIn()) {
+            Query query = H2Expressions.subqueryOf(original);
+            query.setSession(session);
+            LocalResult rows = (LocalResult) query.query(0);
+            if (!rows.needToClose()) {
+                long rowBytes = rows.next() ? ENTRY_BYTES + rows.currentRow()[0].getMemory() : 0;
+                keep(session, results, key, rows, rows.getRowCount() * rowBytes);
+            }
+            return rows;
         }
         Value value = original.getValue(session);
-        if (key != null && !DataType.isLargeObject(value.getValueType())) {
-            keep(session, results, key, value);
+        if (!DataType.isLargeObject(value.getValueType())) {
+            keep(session, results, key, value, value.getMemory());
         }
         return value;
+    }
+
+    /** Whether it is IN or NOT IN for single values, so that its rows serve any value on the left. */
+    private boolean isPlainIn() {
+        return original instanceof ConditionInQuery in
+                && H2Expressions.testsEquality(in)
+                && isExact(H2Expressions.leftOf(in).getType().getValueType())
+                && H2Expressions.subqueryOf(in).getColumnCount() == 1
+                && H2Expressions.subqueryOf(in)
+                                .getExpressions()
+                                .get(0)
+                                .getType()
+                                .getValueType()
+                        > Value.NULL;
+    }
+
+    private Value isIn(SessionLocal session, LocalResult rows) {
+        boolean isNegated = H2Expressions.isNegated(original);
+        Value left = H2Expressions.leftOf(original).getValue(session);
+        if (rows.getRowCount() == 0) {
+            return ValueBoolean.get(isNegated);
+        } else if (left != ValueNull.INSTANCE && rows.containsDistinct(new Value[] {left})) {
+            return ValueBoolean.get(!isNegated);
+        }
+        return left == ValueNull.INSTANCE || rows.containsNull() ? ValueNull.INSTANCE : ValueBoolean.get(isNegated);
     }
 
     private @Nullable List<Value> keyOf(SessionLocal session, RunningCommand running, Results results) {
@@ -102,7 +149,7 @@ final class SubqueryResults extends ReplacedExpression {
             results.facts = new PartFacts(running, H2Expressions.subqueryOf(original));
             results.key.addAll(results.facts.columns);
             results.key.addAll(results.facts.parameters);
-            if (original instanceof ConditionInQuery) {
+            if (original instanceof ConditionInQuery && !isPlainIn()) {
                 Expression left = H2Expressions.leftOf(original);
                 results.key.add(left);
                 results.facts.isVolatile |= new PartFacts(running, left).isVolatile;
@@ -142,8 +189,8 @@ final class SubqueryResults extends ReplacedExpression {
                 || (type >= Value.BOOLEAN && type <= Value.TIMESTAMP_TZ);
     }
 
-    private static void keep(SessionLocal session, Results results, List<Value> key, Value value) {
-        long bytes = ENTRY_BYTES + value.getMemory();
+    private static void keep(SessionLocal session, Results results, List<Value> key, Object value, long valueBytes) {
+        long bytes = ENTRY_BYTES + valueBytes;
         for (Value each : key) {
             bytes += each.getMemory();
         }

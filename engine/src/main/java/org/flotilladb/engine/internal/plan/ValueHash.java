@@ -49,8 +49,9 @@ final class ValueHash {
 
     /** Returns null for types whose equality depends on more than the values, or that are large. */
     static @Nullable ValueHash of(TypeInfo left, TypeInfo right, CompareMode mode) {
-        int leftType = left.getValueType();
-        int rightType = right.getValueType();
+        // H2 does not know the type of some columns of UNNEST. Their values probably have that of the other side.
+        int leftType = (left.getValueType() > Value.NULL ? left : right).getValueType();
+        int rightType = (right.getValueType() > Value.NULL ? right : left).getValueType();
         if (!isSupported(leftType) || !isSupported(rightType)) {
             return null;
         }
