@@ -121,6 +121,11 @@ public final class Planner {
         }
     }
 
+    /** Returns how many conditions the WHERE of a query joins with AND. */
+    public static int conditionCount(Select select) {
+        return Conjunct.count(select.getCondition());
+    }
+
     static boolean improvesPlans(SessionLocal session, PartFacts input) {
         return input.tables.stream()
                 .noneMatch(each -> each instanceof SampledTable table && !table.improvesPlans(session));
@@ -324,8 +329,7 @@ public final class Planner {
         boolean stopsAtLimit = select != null
                 && select.getTopTableFilter() == first
                 && first.getJoin() == null
-                && Conjunct.count(select.getCondition())
-                        <= H2Queries.indexConditions(first).size()
+                && conditionCount(select) <= H2Queries.indexConditions(first).size()
                 && (select.getSortOrder() == null
                         || H2Queries.indexSortedColumns(select) == IndexSort.FULLY_SORTED
                         || IndexOrder.givesOrder(first, first.getIndex(), H2Queries.indexConditions(first)))

@@ -9,13 +9,11 @@ import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.plan.Planner;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
-import org.h2.expression.Expression;
-import org.h2.expression.condition.ConditionAndOr;
-import org.h2.expression.condition.ConditionAndOrN;
 import org.h2.expression.condition.ExistsPredicate;
 import org.h2.index.IndexSort;
 import org.h2.table.Column;
@@ -43,20 +41,9 @@ final class SearchPlan {
         this.select = query == null || query.getForUpdate() != null ? null : query;
         this.reverse = reverse;
         this.isFirstTable = select != null && QueryCompiler.isFirstTable(filter);
-        this.usesEachKey =
-                isFirstTable && filter.getJoin() == null && conjunctCount(select.getCondition()) <= conditionCount;
+        this.usesEachKey = isFirstTable && filter.getJoin() == null && Planner.conditionCount(select) <= conditionCount;
         this.covered = select == null || layout == null ? null : covered(layout, named.get(filter.getTable()));
         this.distinctColumns = covered != null && isFirstTable && !reverse ? distinctColumns(layout) : 0;
-    }
-
-    private static int conjunctCount(Expression condition) {
-        boolean isAnd = (condition instanceof ConditionAndOr || condition instanceof ConditionAndOrN)
-                && H2Expressions.isAnd(condition);
-        int count = condition == null || isAnd ? 0 : 1;
-        for (int i = 0; isAnd && i < condition.getSubexpressionCount(); i++) {
-            count += conjunctCount(condition.getSubexpression(i));
-        }
-        return count;
     }
 
     /** H2's list of the named columns only decides how rows are read. If it lacks one, the entry fetches its row. */
