@@ -2,7 +2,6 @@ package org.flotilladb.region.store;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -240,14 +239,17 @@ final class SetBackDetector {
 
     /** In a tie, the Store stops whose own disk was set back. */
     private boolean isOutvoted(Region group, boolean isSetBack) {
-        Map<Boolean, List<Long>> byStranger = group.getPeersList().stream()
-                .collect(Collectors.partitioningBy(
-                        peer -> strangers.containsKey(peer.getStoreId()),
-                        Collectors.mapping(Peer::getId, Collectors.toList())));
         return group.getPeersCount() > 0
                 && (isSetBack
-                        ? !QuorumCheck.canSpare(group, byStranger.get(true))
-                        : QuorumCheck.canSpare(group, byStranger.get(false)));
+                        ? !QuorumCheck.canSpare(group, peerIds(group, true))
+                        : QuorumCheck.canSpare(group, peerIds(group, false)));
+    }
+
+    private List<Long> peerIds(Region group, boolean ofStrangers) {
+        return group.getPeersList().stream()
+                .filter(peer -> strangers.containsKey(peer.getStoreId()) == ofStrangers)
+                .map(Peer::getId)
+                .toList();
     }
 
     private String nameOf(long storeId) {
