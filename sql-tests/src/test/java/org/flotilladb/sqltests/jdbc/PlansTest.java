@@ -139,6 +139,11 @@ public class PlansTest {
     }
 
     @Test
+    void jsonArrayStillTakesAllRowsOfItsSubquery() throws SQLException {
+        assertEquals(List.of("[1,2]"), rows(db, "SELECT JSON_ARRAY((SELECT id FROM shops WHERE id < 3 ORDER BY id))"));
+    }
+
+    @Test
     void smallQueryKeepsTheOrderOfH2() throws SQLException {
         String sql = "SELECT a.id, b.id FROM shops a LEFT JOIN shops b ON MOD(a.id, 3) = MOD(b.id, 3) WHERE b.id > 17";
         try (Connection plain = DriverManager.getConnection(URL + ";H2_PLANS=TRUE")) {

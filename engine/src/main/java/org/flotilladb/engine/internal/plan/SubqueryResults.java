@@ -18,7 +18,9 @@ import org.h2.command.Prepared;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
+import org.h2.expression.Format;
 import org.h2.expression.condition.ConditionInQuery;
+import org.h2.expression.function.JsonConstructorFunction;
 import org.h2.message.DbException;
 import org.h2.result.LocalResult;
 import org.h2.value.DataType;
@@ -61,7 +63,10 @@ final class SubqueryResults extends ReplacedExpression {
         Map<Expression, Expression> replaced = new IdentityHashMap<>();
         CommandTree.replace(
                 statement,
-                owner -> !(owner instanceof SubqueryResults),
+                // JSON_ARRAY takes all rows of a subquery, which it recognizes by its class.
+                owner -> !(owner instanceof SubqueryResults
+                        || owner instanceof JsonConstructorFunction
+                        || owner instanceof Format),
                 part -> H2Expressions.subqueryOf(part) == null
                         ? part
                         : replaced.computeIfAbsent(part, each -> replacement(running, each)));
