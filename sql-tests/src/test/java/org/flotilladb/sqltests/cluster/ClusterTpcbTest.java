@@ -75,6 +75,9 @@ class ClusterTpcbTest {
                 throw e;
             }
             for (int i = 0; i < 3; i++) {
+                cluster.awaitStarted(i);
+            }
+            for (int i = 0; i < 3; i++) {
                 assertEquals(0, cluster.stop(i), "exit code after SIGTERM of node " + i);
             }
         }

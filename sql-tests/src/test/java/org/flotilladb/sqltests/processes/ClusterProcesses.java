@@ -268,6 +268,11 @@ public final class ClusterProcesses implements AutoCloseable {
         return nodes.get(index).waitFor(60_000);
     }
 
+    /** Waits until a server has started. Before that, SIGTERM ends it without an orderly stop. */
+    public void awaitStarted(int index) throws InterruptedException {
+        nodes.get(index).awaitOutput(line -> line.contains(" listens on "), 60_000);
+    }
+
     public String address(int index) {
         return addresses.get(index);
     }
