@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -66,17 +65,9 @@ class StoppedClusterBackupsTest {
 
     private static void awaitDone(ClusterProcesses cluster, String databases) throws SQLException {
         String done = "SELECT LISTAGG(DATABASE_NAME, ',') FROM FLOTILLA_BACKUP_STATUS() WHERE STATE = 'DONE'";
-        while (!databases.equals(value(cluster.url("main"), done))) {
-            LockSupport.parkNanos(POLL_NS);
-        }
-    }
-
-    /** The scheduler marks the folder after the drop. Servers that stop before that get the database back. */
-    private void awaitMarkOfDrop(String database) {
-        File place = folder.resolve("place").resolve("database-" + database).toFile();
         long deadlineNs = System.nanoTime() + TIMEOUT_MS * 1_000_000;
-        while (Stream.of(place.list()).noneMatch(name -> name.contains("-dropped-"))) {
-            assertTrue(System.nanoTime() < deadlineNs, "the drop has left no mark");
+        while (!databases.equals(value(cluster.url("main"), done))) {
+            assertTrue(System.nanoTime() < deadlineNs, cluster::logs);
             LockSupport.parkNanos(POLL_NS);
         }
     }
@@ -123,7 +114,7 @@ class StoppedClusterBackupsTest {
             value(cluster.url("scratch"), "CREATE TABLE notes AS SELECT 1 id");
             awaitDone(cluster, "main,shop,scratch");
             value(cluster.url("main"), "CALL FLOTILLA_DROP_DATABASE('scratch')");
-            awaitMarkOfDrop("scratch");
+
             // This one may have no schedule yet.
             value(cluster.url("Late"), "CREATE TABLE mails AS SELECT 7 id");
             rows = stopUnderLoad(cluster, "at_once", true);

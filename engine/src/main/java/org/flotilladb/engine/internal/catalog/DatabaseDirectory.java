@@ -87,6 +87,7 @@ public final class DatabaseDirectory {
         transactions.run(transaction -> {
             byte[] number = transaction.get(CatalogKeys.databaseByName(name));
             if (number != null) {
+                DroppedSchedule.record(transaction, name, StoredNumber.of(number));
                 retire(transaction, name, StoredNumber.of(number));
             }
             return 0;

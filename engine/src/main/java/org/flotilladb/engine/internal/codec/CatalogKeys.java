@@ -62,6 +62,11 @@ public final class CatalogKeys {
         return meta(0, 'x').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
+    /** The common prefix of the schedules of dropped databases, which stay until their places have a mark. */
+    public static byte[] droppedSchedules() {
+        return meta(0, 'y').toBytes();
+    }
+
     /** The key of the secret that the nodes use at logins. Only administrators of the cluster can read it. */
     public static byte[] loginSecret() {
         return meta(0, 's').toBytes();

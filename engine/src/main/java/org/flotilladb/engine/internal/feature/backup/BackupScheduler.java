@@ -52,6 +52,7 @@ public final class BackupScheduler implements BackupSchedules {
     private volatile Workers thread;
 
     private final BackupWatch watch;
+    private final DropMarks drops;
 
     /** Whether any database has a schedule, or a setting that names a place. */
     private volatile boolean isWatched;
@@ -62,6 +63,7 @@ public final class BackupScheduler implements BackupSchedules {
         this.host = host;
         this.clock = clock;
         this.watch = new BackupWatch(host, clock);
+        this.drops = new DropMarks(host, clock);
     }
 
     public BackupScheduler start() {
@@ -108,6 +110,7 @@ public final class BackupScheduler implements BackupSchedules {
             return;
         }
         forEach(refresh(), ScheduledDatabase::follow);
+        drops.retryIfDue();
     }
 
     private void forEach(Map<Long, BackupSchedule> current, BiConsumer<ScheduledDatabase, BackupSchedule> action) {
@@ -123,7 +126,7 @@ public final class BackupScheduler implements BackupSchedules {
         long newest = host.keySpace().catalogEpoch(true);
         if (newest != epoch && closed.getCount() > 0) {
             Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
-            markDropped(names);
+            drops.writeAll(false);
             adoptNew(names);
             schedules = readSchedules(databases);
             isWatched = !schedules.isEmpty() || hasSetting(names.keySet());
@@ -140,15 +143,6 @@ public final class BackupScheduler implements BackupSchedules {
             epoch = newest;
         }
         return schedules;
-    }
-
-    private void markDropped(Map<Long, String> names) {
-        schedules.forEach((id, schedule) -> {
-            ScheduledDatabase database = databases.get(id);
-            if (database != null && !names.containsKey(id)) {
-                database.markDropped(schedule);
-            }
-        });
     }
 
     private void adoptNew(Map<Long, String> names) {
@@ -267,6 +261,7 @@ public final class BackupScheduler implements BackupSchedules {
     private List<LastFailure> takeLast(Predicate<BackupSchedule> isWanted, boolean acceptsVanished) {
         Map<Long, ScheduledDatabase> all = new HashMap<>();
         List<LastFailure> failures = new ArrayList<>();
+        drops.writeAll(true);
         readSchedules(all).forEach((id, schedule) -> {
             if (isWanted.test(schedule)) {
                 all.get(id).takeLast(schedule, acceptsVanished).ifPresent(failures::add);

@@ -15,7 +15,6 @@ import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.ScheduleHost;
-import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
@@ -77,7 +76,7 @@ final class ScheduledDatabase {
     /** Up to which an overtaken run is known to have no commits. */
     private long quietTs;
 
-    /** As which the database has last been admitted to its place, or 0. Its keys no longer tell that after a drop. */
+    /** As which the database has last been admitted to its place, or 0.  */
     private volatile long lastRun;
 
     /** Null while the schedule has none. */
@@ -470,27 +469,6 @@ final class ScheduledDatabase {
     private static void deleteOld(BackupSchedule schedule, RunHistory history, long run) throws IOException {
         if (history.writers().contains(run) && history.rivals(run).isEmpty()) {
             new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs()).deleteOld(history);
-        }
-    }
-
-    /** Keeps an empty start of the cluster from restoring the database, which no longer exists. Without the mark it only comes back. */
-    void markDropped(BackupSchedule schedule) {
-        long next = new DatabaseDirectory(host.keySpace()).number(source.name());
-        boolean isReplaced =
-                next != 0 && source.transactions().read(reader -> DatabaseIdentity.isRestored(reader, next));
-        if (isReplaced || !ClusterPlace.hasFolder(schedule, source.name())) {
-            return;
-        }
-        try {
-            BackupErrors.converted(schedule.directory(), () -> {
-                RunHistory history = new RunHistory(schedule.place());
-                if (lastRun != 0 && history.writers().contains(lastRun) && !history.isDropped()) {
-                    history.add(source.mark(RunMark.Kind.DROPPED, lastRun), source.name());
-                }
-                return null;
-            });
-        } catch (SQLException e) {
-            LOG.warn("A start without data would restore the dropped database {}: {}", source.name(), e.getMessage());
         }
     }
 

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.flotilladb.engine.backup.RestoreSource;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.catalog.DroppedSchedule;
 import org.flotilladb.engine.internal.feature.backup.s3.FakeBucket;
 import org.flotilladb.engine.memory.MemoryCluster;
 import org.junit.jupiter.api.Test;
@@ -113,5 +115,38 @@ class ClusterPlaceTest {
         main = start(work(main).disks, "first");
         assertFalse(main.hasFailed());
         assertEquals(List.of("main"), names(startEmpty("first")));
+    }
+
+    @Test
+    void leaderThatNeverSawADatabaseMarksItsDrop() throws SQLException {
+        OperatedDatabase main = work(startEmpty("place").named("shop").create());
+        new DatabaseDirectory(main.keys).drop("shop");
+        start(main.disks, "place");
+        assertEquals(List.of(), new AutonomousTransactions(main.keys).read(DroppedSchedule::all));
+        assertEquals(List.of("main"), names(startEmpty("place")));
+    }
+
+    @Test
+    void stopDirectlyAfterADropMarksIt() throws SQLException {
+        OperatedDatabase main = work(startEmpty("place").named("shop").create());
+        new DatabaseDirectory(main.keys).drop("shop");
+        main.scheduler.close();
+        assertEquals(List.of(), main.scheduler.endLogs());
+        assertEquals(List.of("main"), names(startEmpty("place")));
+    }
+
+    @Test
+    void dropIsMarkedWhenItsPlaceReturns() throws Exception {
+        OperatedDatabase main = work(startEmpty("place").named("shop").create());
+        Path shop = folder.resolve("place/database-shop");
+        Files.move(shop, folder.resolve("away"));
+        Files.writeString(shop, "no folder");
+        new DatabaseDirectory(main.keys).drop("shop");
+        work(main);
+        Files.delete(shop);
+        Files.move(folder.resolve("away"), shop);
+        nowMs += ScheduleState.MAX_RETRY_MS;
+        work(main);
+        assertEquals(List.of("main"), names(startEmpty("place")));
     }
 }
