@@ -261,11 +261,20 @@ final class OperatorStory {
         assertEquals(production.content(), contentOf(newest()), "a run without commits is no rival");
         if (random.nextBoolean()) {
             work(production, false);
+            work(second, false);
+        } else {
+            work(second, false);
+            pass(CHECK_MS);
+            tick();
+            assertTrue(production.hasFailed() && !second.hasFailed(), "a run without commits is overtaken");
+            assertEquals(second.content(), contentOf(newest()));
+            work(production, false);
         }
-        work(second, false);
         pass(CHECK_MS);
         tick();
-        assertTrue(production.status().hasFailed() && second.status().hasFailed());
+        for (OperatedDatabase rival : List.of(production, second)) {
+            assertTrue(rival.hasFailed(), () -> rival.status().toString());
+        }
         decideBetween(production, second);
     }
 
