@@ -2,16 +2,27 @@ package org.flotilladb.driver;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.text.MessageFormat;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.base.threads.Workers;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -39,27 +50,62 @@ final class EarlyClasses {
     private static final Pattern OF_NETWORK =
             Pattern.compile(OWN + "(proto/\\w+/.*|server/node/\\w+/.*|driver/session/.*)");
 
-    /** An application that has logged no exception yet needs these for the first Error. */
-    private static final List<String> OF_LOGGERS =
-            List.of("ch.qos.logback.classic.spi.ThrowableProxy", "ch.qos.logback.classic.spi.ThrowableProxyUtil");
+    /** What libraries first need to log an exception, to close a connection or under contention. */
+    private static final List<String> OF_LIBRARIES = List.of(
+            "ch.qos.logback.classic.spi.ThrowableProxy",
+            "ch.qos.logback.classic.spi.ThrowableProxyUtil",
+            "ch.qos.logback.core.pattern.SpacePadder",
+            "org.slf4j.helpers.FormattingTuple",
+            "io.netty.channel.group.ChannelMatchers",
+            "io.netty.channel.socket.ChannelInputShutdownEvent",
+            "io.netty.channel.socket.ChannelInputShutdownReadComplete",
+            "io.netty.util.concurrent.ImmediateEventExecutor",
+            "java.util.concurrent.FutureTask",
+            "java.util.concurrent.atomic.Striped64$Cell",
+            "sun.net.util.SocketExceptions");
 
-    private static final Set<JdbcUrl.Kind> DONE = ConcurrentHashMap.newKeySet();
+    /** The classes that are found and not yet initialized. A database that reopens after a full heap continues with them. */
+    private static final Map<JdbcUrl.Kind, Queue<String>> LEFT = new ConcurrentHashMap<>();
 
     private EarlyClasses() {}
 
     /** Returns what ends the work. A database in memory usually belongs to a test, so it does without. */
     static AutoCloseable initializeSoon(JdbcUrl.Kind kind) {
         Workers thread = new Workers("flotilla-classes", 1).endingAfter(0);
-        if (kind != JdbcUrl.Kind.MEMORY && !DONE.contains(kind)) {
-            thread.persist(DELAY_NS, () -> {
-                OF_LOGGERS.forEach(EarlyClasses::initialize);
-                visit(kind, thread::isClosed, EarlyClasses::initialize);
-                if (!thread.isClosed()) {
-                    DONE.add(kind);
-                }
-            });
+        if (kind != JdbcUrl.Kind.MEMORY
+                && !(LEFT.containsKey(kind) && LEFT.get(kind).isEmpty())) {
+            // The heap may soon be full again.
+            thread.persist(Mishaps.fullHeaps() > 0 ? 0 : DELAY_NS, () -> initializeAll(kind, thread::isClosed));
         }
         return thread::finish;
+    }
+
+    static void initializeAll(JdbcUrl.Kind kind, BooleanSupplier isStopped) {
+        OF_LIBRARIES.forEach(EarlyClasses::initialize);
+        var unused = formatAsMessagesDo();
+        if (!LEFT.containsKey(kind)) {
+            Queue<String> found = new ConcurrentLinkedQueue<>();
+            visit(kind, isStopped, found::add);
+            if (isStopped.getAsBoolean()) {
+                return;
+            }
+            LEFT.putIfAbsent(kind, found);
+        }
+        Queue<String> left = LEFT.get(kind);
+        for (String name = left.peek(); name != null && !isStopped.getAsBoolean(); name = left.peek()) {
+            initialize(name);
+            left.remove(name);
+        }
+    }
+
+    /** The JDK has further classes for numbers, times and stack traces, which differ between its versions. */
+    private static String formatAsMessagesDo() {
+        return String.format("%.1f %s", 0.1, 1 / 3e30)
+                + MessageFormat.format("{0}", "")
+                + Instant.now()
+                + DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC))
+                + Arrays.toString(new Throwable().getStackTrace())
+                + StackWalker.getInstance().walk(Stream::count);
     }
 
     /** Passes the name of each class with an initializer that this kind of database may need. */
