@@ -16,7 +16,10 @@ public enum Optimization {
     REMOTE_NEWEST_READS,
     NEAREST_REPLICA,
     ROWS_WITH_ENTRIES,
-    BATCH_READS;
+    BATCH_READS,
+    CLAIMS,
+    CLAIMED_RANGES,
+    LATE_READS;
 
     private static final boolean HAS_SWITCHES = Boolean.getBoolean("flotilla.failPoints");
 

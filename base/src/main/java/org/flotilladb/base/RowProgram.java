@@ -29,6 +29,11 @@ public interface RowProgram {
         throw new UnsupportedOperationException("the program needs its rows");
     }
 
+    /** Whether the condition of the program may hold for a row. It changes no result. */
+    default boolean matches(byte[] key, byte[] value) {
+        return true;
+    }
+
     byte[] result();
 
     /** Creates a program from the bytes of a request. Thread-safe. */

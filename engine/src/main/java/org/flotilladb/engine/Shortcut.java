@@ -45,6 +45,12 @@ public enum Shortcut {
     LOCKS_FIRST,
     /** A locking query with a limit gets its rows in the order of its result. */
     LOCK_ORDER,
+    /** The Stores find and lock the rows of a query with SKIP LOCKED. */
+    CLAIMED_RANGE,
+    /** One request locks the first free ones of many candidates. */
+    CLAIMED_CANDIDATES,
+    /** The first read of a snapshot takes its timestamp. */
+    LATE_SNAPSHOT,
     /** The items of a batch run as one statement. */
     BATCH_AS_ONE,
     /** The rows of a batch are read before its items run. */

@@ -100,8 +100,14 @@ public final class ClusterVersion {
     /** Requests of a node with a permanent directory that has the last commits stored before it stops. */
     public static final int ORDERLY_STOP = 9;
 
+    /** Lock requests that pass the locked rows. */
+    public static final int CLAIMS = 10;
+    /** Transactions that commit with a later start than that of their row locks. */
+    public static final int RENEWED_STARTS = 10;
+    /** Reads for which the leader takes the timestamp. */
+    public static final int LATE_READS = 10;
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 9;
+    public static final int HIGHEST = 10;
 
     private ClusterVersion() {}
 }

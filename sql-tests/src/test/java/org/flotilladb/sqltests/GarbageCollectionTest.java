@@ -64,6 +64,7 @@ class GarbageCollectionTest {
                     "SELECT SETTING_VALUE FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME = 'safe_point_held_back_by'";
             while (!value(connection, holder).contains("transaction")) {
                 update(connection, 10);
+                assertEquals("0", value(reader, "SELECT SUM(n) FROM t"));
             }
             assertEquals("0", value(reader, "SELECT SUM(n) FROM t"));
             reader.commit();

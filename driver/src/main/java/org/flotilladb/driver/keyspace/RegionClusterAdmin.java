@@ -181,6 +181,9 @@ final class RegionClusterAdmin implements ClusterAdmin {
         settings.put("safe_point", time(all.getSafePoint().getSafePoint()));
         settings.put("safe_point_closed", time(all.getSafePoint().getClosedSafePoint()));
         settings.put("safe_point_held_back_by", heldBack(all.getSafePoint()));
+        settings.put("safe_point_age_ms", String.valueOf(all.getSafePoint().getAgeMs()));
+        settings.put(
+                "safe_point_held_back_ms", String.valueOf(all.getSafePoint().getHeldBackMs()));
         return settings;
     }
 

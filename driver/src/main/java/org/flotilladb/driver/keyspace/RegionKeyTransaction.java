@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,18 +20,22 @@ import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.StatementTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction.ClaimRange;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.proto.Claim;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
+import org.flotilladb.region.client.RowClaim;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.LateTimestamps;
@@ -104,7 +109,21 @@ final class RegionKeyTransaction implements StatementTransaction {
 
     @Override
     public void beginStatement() {
-        transaction.beginStatement();
+        try {
+            transaction.beginStatement();
+        } catch (ClientException e) {
+            throw BlockingCalls.convert(e);
+        }
+    }
+
+    @Override
+    public void rest(BooleanSupplier isReading) {
+        transaction.rest(isReading);
+    }
+
+    @Override
+    public void wake() {
+        transaction.wake();
     }
 
     @Override
@@ -380,6 +399,44 @@ final class RegionKeyTransaction implements StatementTransaction {
     }
 
     @Override
+    public boolean canClaim() {
+        return RowClaim.isPossible(transaction) && !transaction.newest().isOn() && !Optimization.CLAIMS.isOff();
+    }
+
+    @Override
+    public KeyCursor claim(List<byte[]> keys, int count, boolean isForUpdate) {
+        keys.forEach(scope::requireWrite);
+        return cursorOf(RowClaim.of(transaction, keys, isForUpdate), count);
+    }
+
+    @Override
+    public KeyCursor claim(ClaimRange range, int count, boolean isForUpdate) {
+        if (range == null
+                || Optimization.CLAIMED_RANGES.isOff()
+                || !RowClaim.findsCandidates(transaction, range.rowPrefix(), KeyBytes.after(range.rowPrefix()))) {
+            // The head of a queue would rarely be the same when the timestamp confirms it.
+            transaction.stopEarlyReads();
+            return null;
+        }
+        scope.requireWrite(range.rowPrefix());
+        recordRead();
+        Claim claim = Claim.newBuilder()
+                .setStart(ByteString.copyFrom(range.start()))
+                .setEnd(ByteString.copyFrom(range.end()))
+                .setRowPrefix(range.isIndex() ? ByteString.copyFrom(range.rowPrefix()) : ByteString.EMPTY)
+                .setFilter(ByteString.copyFrom(range.filter()))
+                .build();
+        return cursorOf(RowClaim.of(transaction, claim, isForUpdate), count);
+    }
+
+    private KeyCursor cursorOf(RowClaim claim, int count) {
+        return new ClaimCursor(claim, count, limit -> {
+            calls.checkCanceled();
+            return lockCall(() -> claim.next(limit));
+        });
+    }
+
+    @Override
     public void secureLocks() {
         BlockingCalls.await(transaction.copyGuardLocks());
     }
@@ -521,6 +578,7 @@ final class RegionKeyTransaction implements StatementTransaction {
     @Override
     public void measureWith(StatementWaits waits) {
         calls.countIn(waits);
+        transaction.belongsTo(waits.sessionId());
     }
 
     @Override

@@ -1,7 +1,9 @@
 package org.flotilladb.engine.keyspace;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.keyspace.StatementTransaction.ClaimRange;
 
 /** The base of transactions that do not run on Regions. It has none of the shortcuts, so its callers take their usual way. */
 public abstract class PlainTransaction implements StatementTransaction {
@@ -153,4 +155,25 @@ public abstract class PlainTransaction implements StatementTransaction {
     public void keepSnapshot(TransactionMode.Isolation isolation) {
         throw new UnsupportedOperationException("this key space cannot change the isolation of a transaction");
     }
+
+    @Override
+    public boolean canClaim() {
+        return false;
+    }
+
+    @Override
+    public KeyCursor claim(List<byte[]> keys, int count, boolean isForUpdate) {
+        throw new UnsupportedOperationException("this key space claims no rows");
+    }
+
+    @Override
+    public KeyCursor claim(ClaimRange range, int count, boolean isForUpdate) {
+        return null;
+    }
+
+    @Override
+    public void rest(BooleanSupplier isReading) {}
+
+    @Override
+    public void wake() {}
 }

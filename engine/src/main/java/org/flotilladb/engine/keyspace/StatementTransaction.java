@@ -2,6 +2,7 @@ package org.flotilladb.engine.keyspace;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.base.RowProgram;
 
@@ -119,6 +120,48 @@ public interface StatementTransaction extends KeyTransaction {
      * runs. Any thread.
      */
     Runnable rollbackUnnoticed();
+
+    /** Whether {@link #claim} is possible. */
+    boolean canClaim();
+
+    /**
+     * For SKIP LOCKED: returns those candidates that no other transaction has locked, without their values. A later lock of one needs no
+     * request, and the end of the statement frees the others. Under READ_COMMITTED it omits rows that have changed since the
+     * statement began.
+     *
+     * @param keys rows that the statement has read, and that the transaction has not written
+     * @param count how many rows the caller will probably lock
+     */
+    KeyCursor claim(List<byte[]> keys, int count, boolean isForUpdate);
+
+    /**
+     * The candidates of a claim that the nodes find.
+     *
+     * @param rowPrefix of all rows of the table
+     * @param isIndex whether the values of the range, appended to that prefix, are the keys of the rows
+     * @param filter a {@link RowProgram} for the rows
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    record ClaimRange(byte[] start, byte[] end, byte[] rowPrefix, boolean isIndex, byte[] filter) {}
+
+    /**
+     * Like {@link #claim(List, int, boolean)}, and returns the rows with their values. Null if the caller must find the candidates. Its
+     * first read then takes a deferred timestamp.
+     *
+     * @param range null if the caller cannot describe the candidates
+     */
+    KeyCursor claim(ClaimRange range, int count, boolean isForUpdate);
+
+    /**
+     * Called between the statements of an open transaction. Until its next use it keeps no history for longer than the retention
+     * time. With a snapshot, its next statement then fails with CONFLICT.
+     *
+     * @param isReading whether a result of an earlier statement still reads. Any thread asks it
+     */
+    void rest(BooleanSupplier isReading);
+
+    /** Ends a {@link #rest} before the next statement. */
+    void wake();
 
     /** @param isNewer whether the value may be newer than those that the statement reads */
     record LockedValue(byte[] value, boolean isNewer) {}

@@ -15,11 +15,18 @@ public final class StatementWaits {
 
     private final long[] waitedNs = new long[RequestKind.values().length];
     private final Runnable cancellationCheck;
+    private final long sessionId;
     private int requests;
 
     /** @param cancellationCheck throws if the statement is cancelled, or its time is over */
-    public StatementWaits(Runnable cancellationCheck) {
+    public StatementWaits(long sessionId, Runnable cancellationCheck) {
+        this.sessionId = sessionId;
         this.cancellationCheck = cancellationCheck;
+    }
+
+    /** The id in FLOTILLA.SESSIONS. */
+    public long sessionId() {
+        return sessionId;
     }
 
     /** For work that may go on for long without a wait and without a row, where H2 would not check. */

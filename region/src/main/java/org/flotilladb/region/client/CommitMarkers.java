@@ -1,6 +1,7 @@
 package org.flotilladb.region.client;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.FailureKind;
@@ -41,22 +42,23 @@ public final class CommitMarkers {
 
     /** Returns null if the transaction has written nothing. */
     public CommitMarker of(Transaction transaction) {
-        if (!transaction.isOver() && transaction.buffer().hasWrites()) {
-            for (Iterator<Mutation> keys = transaction.buffer().mutations(false); keys.hasNext(); ) {
+        return transaction.inspect(buffer -> {
+            for (Iterator<Mutation> keys = buffer.hasWrites() ? buffer.mutations(false) : Collections.emptyIterator();
+                    keys.hasNext(); ) {
                 Mutation key = keys.next();
                 if (WriteBuffer.writes(key.getKind())) {
-                    return new CommitMarker(transaction.startTs(), key.getKey().toByteArray());
+                    return new CommitMarker(
+                            transaction.commitStartTs(), key.getKey().toByteArray());
                 }
             }
-        }
-        return null;
+            return null;
+        });
     }
 
-    /** Whether this marker of {@link #of} is still valid. A rollback to a savepoint may have removed its key. */
+    /** Whether this marker of {@link #of} is still valid. A rollback to a savepoint may have removed its key, and a renewal changes its start. */
     public boolean shows(CommitMarker marker, Transaction transaction) {
-        return !transaction.isOver()
-                && marker.startTs == transaction.startTs()
-                && transaction.buffer().changesAtCommit(marker.key);
+        return Boolean.TRUE.equals(transaction.inspect(
+                buffer -> marker.startTs == transaction.commitStartTs() && buffer.changesAtCommit(marker.key)));
     }
 
     /**

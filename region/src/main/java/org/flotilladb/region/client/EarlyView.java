@@ -3,7 +3,6 @@ package org.flotilladb.region.client;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.client.read.LateStatement;
-import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
@@ -43,10 +42,15 @@ record EarlyView(Transaction transaction, TimestampView later) implements ReadVi
     @Override
     public CompletableFuture<Page> scan(
             byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long pending) {
-        CompletableFuture<PushdownPage> early =
-                reverse ? CompletableFuture.completedFuture(null) : transaction.scanEarly(start, end, limit, null);
-        return early.thenCompose(found -> found != null
-                ? CompletableFuture.completedFuture(found.page())
+        CompletableFuture<Page> first = reverse
+                ? CompletableFuture.completedFuture(null)
+                : transaction
+                        .scanEarly(start, end, limit, null)
+                        .thenCompose(early -> early != null
+                                ? CompletableFuture.completedFuture(early.page())
+                                : later.scanLate(start, end, limit, maxBytes));
+        return first.thenCompose(page -> page != null
+                ? CompletableFuture.completedFuture(page)
                 : transaction.readTs().thenCompose(ts -> transaction.scan(start, end, reverse, limit, maxBytes, ts)));
     }
 

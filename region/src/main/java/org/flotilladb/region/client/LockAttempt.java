@@ -137,7 +137,7 @@ final class LockAttempt {
     /** Requests the locks. Call this once. */
     CompletableFuture<Void> run() {
         LateStatement statement = timestamps.late();
-        late = statement != null && statement.isNearTimestamps(next()) ? statement : null;
+        late = statement != null && transaction.startTs() != 0 && statement.isNearTimestamps(next()) ? statement : null;
         CompletableFuture<Long> forUpdateTs =
                 late == null ? transaction.readTs() : CompletableFuture.completedFuture(LateTimestamps.PENDING);
         forUpdateTs
@@ -201,7 +201,7 @@ final class LockAttempt {
         }
     }
 
-    private static CompletableFuture<Void> waitCancelled() {
+    static <T> CompletableFuture<T> waitCancelled() {
         return CompletableFuture.failedFuture(
                 new CancellationException("the wait for the lock was cancelled, because its statement has ended"));
     }
@@ -354,7 +354,7 @@ final class LockAttempt {
         }
         if (unneeded != null) {
             if (!unneeded.isEmpty()) {
-                locks.unlock(unneeded, true);
+                var unused = locks.unlock(unneeded, true);
             }
             return isLast ? CompletableFuture.completedFuture(null) : send(forUpdateTs);
         }

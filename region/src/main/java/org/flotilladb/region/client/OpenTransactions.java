@@ -1,13 +1,16 @@
 package org.flotilladb.region.client;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongUnaryOperator;
 import org.flotilladb.proto.AnnounceRequest;
+import org.flotilladb.proto.AnnounceResponse;
 import org.flotilladb.proto.PlacementRequest;
+import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.routing.PlacementClient;
 
@@ -25,8 +28,11 @@ final class OpenTransactions {
     private final long clientId;
     private volatile String name = "";
 
-    /** Start timestamps in several sets, each guarded by itself, to reduce contention. */
-    private final TreeSet<?>[] stripes = new TreeSet<?>[STRIPES];
+    /**
+     * The transactions by the timestamps that they keep, in several maps to reduce contention. Each is guarded by itself. A renewed
+     * transaction stays in its map, so that no search misses it.
+     */
+    private final TreeMap<?, ?>[] stripes = new TreeMap<?, ?>[STRIPES];
 
     /** The number of readers of each past timestamp. Guarded by itself. */
     private final TreeMap<Long, Integer> pinned = new TreeMap<>();
@@ -47,7 +53,7 @@ final class OpenTransactions {
         this.environment = environment;
         this.clientId = environment.random().fork("client id").nextLong();
         for (int i = 0; i < STRIPES; i++) {
-            stripes[i] = new TreeSet<Long>();
+            stripes[i] = new TreeMap<Long, Transaction>();
         }
     }
 
@@ -57,8 +63,8 @@ final class OpenTransactions {
     }
 
     @SuppressWarnings("unchecked")
-    private TreeSet<Long> stripe(long startTs) {
-        return (TreeSet<Long>) stripes[(int) ((startTs >>> 18 ^ startTs) % STRIPES)];
+    private TreeMap<Long, Transaction> stripe(long startTs) {
+        return (TreeMap<Long, Transaction>) stripes[(int) ((startTs >>> 18 ^ startTs) % STRIPES)];
     }
 
     /**
@@ -106,19 +112,38 @@ final class OpenTransactions {
         scheduleReport();
     }
 
-    void begins(long startTs) {
-        TreeSet<Long> stripe = stripe(startTs);
+    void begins(long startTs, Transaction transaction) {
+        TreeMap<Long, Transaction> stripe = stripe(startTs);
         synchronized (stripe) {
-            stripe.add(startTs);
+            stripe.put(startTs, transaction);
         }
         scheduleReport();
     }
 
-    void ends(long startTs) {
-        TreeSet<Long> stripe = stripe(startTs);
+    void moves(long startTs, long fromTs, long toTs) {
+        TreeMap<Long, Transaction> stripe = stripe(startTs);
         synchronized (stripe) {
-            stripe.remove(startTs);
+            stripe.put(toTs, stripe.remove(fromTs));
         }
+    }
+
+    void ends(long startTs, long keptTs) {
+        TreeMap<Long, Transaction> stripe = stripe(startTs);
+        synchronized (stripe) {
+            stripe.remove(keptTs);
+        }
+    }
+
+    /** Tells the transactions that keep the safe point from moving. */
+    private void announced(AnnounceResponse response) {
+        List<Transaction> old = new ArrayList<>();
+        for (int i = 0; i < STRIPES; i++) {
+            TreeMap<Long, Transaction> stripe = stripe(i);
+            synchronized (stripe) {
+                old.addAll(stripe.headMap(response.getWantedSafePoint(), true).values());
+            }
+        }
+        old.forEach(each -> each.aging().holdsSafePoint(response.getRetentionMs()));
     }
 
     private void scheduleReport() {
@@ -151,7 +176,9 @@ final class OpenTransactions {
             }
             return;
         }
-        var unused = announce(oldest).whenComplete((response, failure) -> scheduleNext(series));
+        var unused = announce(oldest)
+                .thenAccept(response -> announced(response.getAnnounce()))
+                .whenComplete((done, failure) -> scheduleNext(series));
     }
 
     /** Reports at once that no transaction is open. Otherwise the last report of a closed client counts until it expires. */
@@ -161,14 +188,27 @@ final class OpenTransactions {
         }
     }
 
-    private CompletableFuture<?> announce(long oldest) {
+    private CompletableFuture<PlacementResponse> announce(long oldest) {
         reportedTs = oldest;
         return placement.call(PlacementRequest.newBuilder()
                 .setAnnounce(AnnounceRequest.newBuilder()
                         .setClientId(clientId)
-                        .setClient(name)
+                        .setClient(holder(oldest))
                         .setOldestStartTs(oldest))
                 .build());
+    }
+
+    private String holder(long keptTs) {
+        for (int i = 0; i < STRIPES; i++) {
+            TreeMap<Long, Transaction> stripe = stripe(i);
+            synchronized (stripe) {
+                Transaction found = stripe.get(keptTs);
+                if (found != null && found.sessionId() != 0) {
+                    return name + " (session " + found.sessionId() + ")";
+                }
+            }
+        }
+        return name;
     }
 
     /** The oldest timestamp that is in use, or 0. */
@@ -183,10 +223,10 @@ final class OpenTransactions {
     private long oldestTransaction() {
         long oldest = 0;
         for (int i = 0; i < STRIPES; i++) {
-            TreeSet<Long> stripe = stripe(i);
+            TreeMap<Long, Transaction> stripe = stripe(i);
             synchronized (stripe) {
                 if (!stripe.isEmpty()) {
-                    oldest = oldest == 0 ? stripe.first() : Math.min(oldest, stripe.first());
+                    oldest = oldest == 0 ? stripe.firstKey() : Math.min(oldest, stripe.firstKey());
                 }
             }
         }

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.TimestampReader;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.runtime.LocalNode;
@@ -60,10 +61,23 @@ final class TimestampView implements ReadView {
     public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         TreeMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
         List<byte[]> sorted = keys.stream().sorted(Arrays::compareUnsigned).toList();
-        return transaction
-                .readTs()
-                .thenCompose(ts -> reads.getAll(sorted, ts, found))
+        LateStatement late = transaction.timestamps().late();
+        CompletableFuture<Boolean> first = late != null && late.fitsRead(sorted)
+                ? reads.getAllLate(late, sorted, found)
+                : CompletableFuture.completedFuture(false);
+        return first.thenCompose(isDone -> isDone
+                        ? CompletableFuture.completedFuture(null)
+                        : transaction.readTs().thenCompose(ts -> reads.getAll(sorted, ts, found)))
                 .thenApply(done -> keys.stream().map(found::get).toList());
+    }
+
+    /** An ascending page whose request takes the deferred timestamp. Completes with null if the caller must read as usual. */
+    CompletableFuture<Page> scanLate(byte[] start, byte[] end, int limit, int maxBytes) {
+        LateStatement late = transaction.timestamps().late();
+        return late == null || !late.fitsRead(List.of(start))
+                ? CompletableFuture.completedFuture(null)
+                : reads.scanLate(late, start, end, limit, maxBytes)
+                        .thenApply(page -> page == null ? null : transaction.addToReadSet(start, end, false, page));
     }
 
     @Override

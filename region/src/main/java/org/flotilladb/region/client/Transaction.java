@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Fence;
@@ -69,8 +70,10 @@ public final class Transaction {
 
     private volatile long commitTs;
 
-    /** Null before the commit. Not volatile, like the next field: other threads only show it. */
+    /** Null before the commit. Not volatile, like the next field: other threads only show them. */
     private TransactionCommitter running;
+
+    private long sessionId;
 
     /** Set before the commit begins. Not volatile, because the fence of its first write would slow down each read. */
     private BooleanSupplier givesUp = () -> false;
@@ -82,6 +85,7 @@ public final class Transaction {
 
     private final NewestReadStatement newest;
     private final TimestampView atTimestamp;
+    private final LongTransaction aging;
 
     Transaction(TransactionClient client, IsolationLevel isolation) {
         this.client = client;
@@ -92,12 +96,19 @@ public final class Transaction {
         this.locks = new TransactionLocks(this, buffer);
         this.newest = new NewestReadStatement(this);
         this.atTimestamp = new TimestampView(this);
+        this.aging = new LongTransaction(this, buffer);
     }
 
     /** The buffered writes. The caller's thread only. */
     public WriteBuffer buffer() {
+        aging.isUsed();
         locks.cancelWait();
         return buffer;
+    }
+
+    /** Reads the buffered writes without ending a {@link #rest}. Null after the end of the transaction. The caller's thread only. */
+    synchronized <T> T inspect(Function<WriteBuffer, T> reader) {
+        return ended ? null : reader.apply(buffer);
     }
 
     /** The read set that the commit must validate. A transaction without writes needs no validation. */
@@ -116,6 +127,14 @@ public final class Transaction {
 
     TransactionTimestamps timestamps() {
         return timestamps;
+    }
+
+    TransactionLocks locks() {
+        return locks;
+    }
+
+    LongTransaction aging() {
+        return aging;
     }
 
     void addReadKey(byte[] key) {
@@ -143,6 +162,11 @@ public final class Transaction {
     /** The start timestamp; 0 until the transaction needs one. */
     public long startTs() {
         return timestamps.startTs();
+    }
+
+    /** The start that the versions of the transaction have. It is later than {@link #startTs} after a renewal. */
+    public long commitStartTs() {
+        return Math.max(startTs(), timestamps.renewedTs());
     }
 
     /** Lets the commit end a wait for locks as after its timeout. It asks between two requests, on any thread. */
@@ -191,6 +215,15 @@ public final class Transaction {
         locks.abandon();
     }
 
+    /** Administrators see this session if the transaction holds the safe point. */
+    public void belongsTo(long session) {
+        sessionId = session;
+    }
+
+    long sessionId() {
+        return sessionId;
+    }
+
     /** 0 unless writes were committed. Any thread. */
     public long commitTs() {
         return commitTs;
@@ -215,14 +248,45 @@ public final class Transaction {
         return readCommitted;
     }
 
-    /** Starts a statement. Under READ COMMITTED, its reads see everything that was committed before this call. */
+    /**
+     * Starts a statement. Under READ COMMITTED, its reads see everything that was committed before this call.
+     *
+     * @throws ClientException if the transaction has expired, see {@link #rest}
+     */
     public void beginStatement() {
+        aging.isUsed();
+        aging.checkNotExpired();
         newest.end();
         locks.cancelWait();
+        locks.claims().statementEnds();
         atTimestamp.statementBegins();
         synchronized (this) {
             dropUnconfirmed();
             timestamps.statementBegins();
+        }
+    }
+
+    /**
+     * Says that the statement has ended, and that the next use begins another one. Meanwhile the transaction needs no
+     * history: under READ COMMITTED it is renewed when it gets old, and with a snapshot it expires after the retention time.
+     *
+     * @param isReading whether a result of an earlier statement still reads. Any thread asks it
+     */
+    public void rest(BooleanSupplier isReading) {
+        locks.claims().statementEnds();
+        aging.rests(isReading);
+    }
+
+    /** Ends a {@link #rest}. Any other use does so too, unless it may be that of an open result. */
+    public void wake() {
+        aging.wakes();
+    }
+
+    /** Lets the next read of a statement that has deferred its timestamp take it. */
+    public void stopEarlyReads() {
+        LateStatement statement = timestamps.late();
+        if (statement != null) {
+            statement.stopEarlyReads();
         }
     }
 
@@ -466,7 +530,8 @@ public final class Transaction {
     }
 
     public long mark() {
-        return buffer().mark();
+        locks.cancelWait();
+        return buffer.mark();
     }
 
     /** Undoes the writes after a savepoint position. Locks remain held, except the locks of undone inserts. */
@@ -483,7 +548,8 @@ public final class Transaction {
     }
 
     public boolean hasWrites() {
-        return !buffer().isEmpty();
+        locks.cancelWait();
+        return !buffer.isEmpty();
     }
 
     /**
@@ -527,7 +593,8 @@ public final class Transaction {
 
     /** Like {@link #lock}, in place of a read. Without a value in the result, the caller must read and lock as usual. */
     public CompletableFuture<LockedRow> lockIfPresent(byte[] key, long waitMs) {
-        return locks.readsNewest() && buffer().get(key) == null
+        WriteBuffer.Change own = buffer().get(key);
+        return locks.readsNewest() && (own == null || (own.held() && !own.isWritten()))
                 ? locks.lock(key, waitMs, true, null)
                 : CompletableFuture.completedFuture(new LockedRow(null, false));
     }
@@ -564,11 +631,16 @@ public final class Transaction {
      */
     public boolean lockNewLater(List<byte[]> keys) {
         LateStatement statement = timestamps.late();
-        long timestamp = statement == null ? 0 : statement.arrivedTimestamp();
-        if (timestamp == 0 || !locks.hasRoomFor(keys) || !statement.areAbsentHere(keys)) {
+        // Statements share an arrived timestamp, so it cannot be a start.
+        long timestamp = statement == null ? timestamps.current() : startTs() == 0 ? 0 : statement.arrivedTimestamp();
+        if (timestamp == 0
+                || !locks.hasRoomFor(keys)
+                || !LateStatement.areAbsentAtFollower(client.regionClient(), keys)) {
             return false;
         }
-        timestamps.confirmed(statement, timestamp);
+        if (statement != null) {
+            timestamps.confirmed(statement, timestamp);
+        }
         locks.leaveToHeartbeats(keys);
         return true;
     }
@@ -610,11 +682,15 @@ public final class Transaction {
             timestamps.ignoreRequested();
             hasTimestamp = startTs() != 0;
         }
+        if (aging.expiry() != null) {
+            release();
+            return CompletableFuture.failedFuture(aging.expiry());
+        }
         if (buffer.isEmpty()) {
             // Without a timestamp the transaction is not registered, and has sent no request for a lock.
             if (hasTimestamp) {
                 timestamps.unregister();
-                locks.releaseAll(false);
+                var unused = locks.releaseAll(false);
             }
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
@@ -630,16 +706,25 @@ public final class Transaction {
                     }
                 })
                 .thenCompose(ts -> commitFrom(ts, guards.join(), lockWaitMs))
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        timestamps.committed();
-                    }
-                    timestamps.unregister();
-                    locks.releaseAll(failure == null);
-                    if (guard != null) {
-                        guard.close(failure == null);
-                    }
-                });
+                .handle((done, failure) -> afterCommit(failure))
+                .thenCompose(next -> next);
+    }
+
+    private CompletableFuture<Void> afterCommit(Throwable failure) {
+        if (failure == null) {
+            timestamps.committed();
+        }
+        timestamps.unregister();
+        // The row locks of a renewed transaction outlast its commit. The next statement must find them released.
+        boolean isRenewed = timestamps.renewedTs() != 0;
+        CompletableFuture<Void> released = locks.releaseAll(failure == null && !isRenewed);
+        if (guard != null) {
+            guard.close(failure == null);
+        }
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return isRenewed ? released.exceptionally(unreached -> null) : CompletableFuture.completedFuture(null);
     }
 
     /** Returns false if the transaction has ended before. */
@@ -674,16 +759,18 @@ public final class Transaction {
 
     private synchronized CommitInput commitInput(long ts, List<Long> guards) {
         LateStatement late = timestamps.late();
+        boolean isRenewed = timestamps.renewedTs() != 0;
         return new CommitInput(
                 buffer,
                 readsToValidate(),
                 plans(),
-                ts,
+                commitStartTs(),
+                isRenewed ? ts : 0,
                 timestamps.startedNs(),
                 timestamps.highestReadTs(),
                 freesSpace,
                 late == null ? null : late.request(null),
-                locks.owner(),
+                isRenewed ? null : locks.owner(),
                 guards);
     }
 
@@ -744,7 +831,7 @@ public final class Transaction {
         if (guard != null) {
             guard.close(false);
         }
-        locks.releaseAll(false);
+        var unused = locks.releaseAll(false);
         buffer.giveBack();
     }
 }

@@ -47,6 +47,7 @@ final class TransactionLocks {
     private final RegionClient client;
     private final LockHeartbeater keeper;
     private final WriteBuffer buffer;
+    private final ClaimedRows claims;
     /** Keys whose locks were requested, whether or not they were granted; without the keys of {@link InsertLocks}. */
     private final TreeSet<byte[]> requested = new TreeSet<>(Arrays::compareUnsigned);
 
@@ -69,11 +70,18 @@ final class TransactionLocks {
     /** See {@link Transaction#abandon}. */
     private volatile boolean isAbandoned;
 
+    private boolean hasLockForUpdate;
+
     TransactionLocks(Transaction transaction, WriteBuffer buffer) {
         this.transaction = transaction;
         this.buffer = buffer;
         this.client = transaction.client().regionClient();
         this.keeper = transaction.client().keeper();
+        this.claims = new ClaimedRows(transaction, this, buffer);
+    }
+
+    ClaimedRows claims() {
+        return claims;
     }
 
     /**
@@ -81,6 +89,15 @@ final class TransactionLocks {
      * @param guardingThread null unless the lock is one of FOR UPDATE
      */
     CompletableFuture<LockedRow> lock(byte[] key, long waitMs, boolean ifPresent, Object guardingThread) {
+        hasLockForUpdate |= guardingThread != null;
+        try {
+            LockedRow claimed = claims.use(key, guardingThread);
+            if (claimed != null) {
+                return CompletableFuture.completedFuture(claimed);
+            }
+        } catch (ClientException tooLarge) {
+            return CompletableFuture.failedFuture(tooLarge);
+        }
         return attempt(ifPresent ? Kind.ROW_IF_PRESENT : Kind.ROW, List.of(key), waitMs, guardingThread)
                 .thenApply(found -> new LockedRow(found.existing().get(key), found.foundNewer()));
     }
@@ -180,6 +197,7 @@ final class TransactionLocks {
         }
         return request.setPrimary(ProtoBytes.wrap(primary))
                 .setStartTs(transaction.startTs())
+                .setRenewedTs(transaction.timestamps().renewedTs())
                 .setTtlMs(client.settings().lockTtlMs(isLarge));
     }
 
@@ -302,8 +320,13 @@ final class TransactionLocks {
             }
         }
         if (!unneeded.isEmpty()) {
-            unlock(unneeded, true);
+            var unused = unlock(unneeded, true);
         }
+    }
+
+    /** Requires the monitor of the transaction, whose statement has ended. */
+    boolean hasLockForUpdate() {
+        return hasLockForUpdate;
     }
 
     boolean isAbandoned() {
@@ -320,14 +343,14 @@ final class TransactionLocks {
             synchronized (transaction) {
                 buffer.releaseInserted(keys);
             }
-            unlock(keys, true);
+            var unused = unlock(keys, true);
         }
     }
 
     /**
      * Releases all locks at the end of the transaction. A successful commit has already released the locks of its keys.
      */
-    void releaseAll(boolean committed) {
+    CompletableFuture<Void> releaseAll(boolean committed) {
         List<byte[]> keys;
         synchronized (transaction) {
             areReleased = true;
@@ -343,9 +366,7 @@ final class TransactionLocks {
                 keys.addAll(buffer.insertLocks().list());
             }
         }
-        if (!keys.isEmpty()) {
-            unlock(keys, false);
-        }
+        return keys.isEmpty() ? CompletableFuture.completedFuture(null) : unlock(keys, false);
     }
 
     /**
@@ -353,9 +374,9 @@ final class TransactionLocks {
      *
      * @param onlyTheseKeys whether to release only these keys; otherwise all locks of the transaction in their Regions
      */
-    void unlock(List<byte[]> keys, boolean onlyTheseKeys) {
+    CompletableFuture<Void> unlock(List<byte[]> keys, boolean onlyTheseKeys) {
         long startTs = transaction.startTs();
-        var unused = toRegions(
+        return toRegions(
                 keys,
                 client.router().deadlineNs(),
                 group -> {

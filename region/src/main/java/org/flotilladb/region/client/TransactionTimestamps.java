@@ -2,6 +2,7 @@ package org.flotilladb.region.client;
 
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.Optimization;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.buffer.SchemaVersions;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.read.LateStatement;
@@ -25,6 +26,9 @@ final class TransactionTimestamps {
     private final SchemaVersions schemaVersions;
 
     private long startTs;
+    /** 0, or the start with which the transaction commits, see {@link LongTransaction}. */
+    private volatile long renewedTs;
+
     private long startedNs;
     /** Whether the Placement Driver keeps the versions that this transaction may read. */
     private boolean isRegistered;
@@ -67,7 +71,7 @@ final class TransactionTimestamps {
             startedNs = atNs;
             if (!transaction.isOver()) {
                 isRegistered = true;
-                transaction.client().open().begins(ts);
+                transaction.client().open().begins(ts, transaction);
             }
         }
     }
@@ -80,11 +84,23 @@ final class TransactionTimestamps {
         }
     }
 
+    long renewedTs() {
+        return renewedTs;
+    }
+
+    /** Requires the monitor. The transaction is open, and nothing that it relies on has changed up to the timestamp. */
+    void renew(long ts, long atNs) {
+        transaction.client().open().moves(startTs, transaction.commitStartTs(), ts);
+        schemaVersions.renew(ts);
+        renewedTs = ts;
+        startedNs = atNs;
+    }
+
     /** Allows the garbage collection of the versions that only this transaction could read. */
     void unregister() {
         synchronized (transaction) {
             if (isRegistered) {
-                transaction.client().open().ends(startTs);
+                transaction.client().open().ends(startTs, transaction.commitStartTs());
                 isRegistered = false;
             }
         }
@@ -212,7 +228,8 @@ final class TransactionTimestamps {
 
     /** See {@link Transaction#deferTimestamp}. */
     CompletableFuture<Void> defer(boolean readsEarly) {
-        if (!transaction.readCommitted()
+        boolean readsLate = regions.placement().clusterVersion() >= ClusterVersion.LATE_READS;
+        if ((!transaction.readCommitted() && !readsLate)
                 || regions.placement().lateTimestampNode() == null
                 || tryReadTs() > 0
                 || Optimization.LATE_TIMESTAMPS.isOff()) {
@@ -220,6 +237,11 @@ final class TransactionTimestamps {
         }
         long requestedBy;
         synchronized (transaction) {
+            if (!transaction.readCommitted()) {
+                // The snapshot is the start, so it cannot be a spare timestamp.
+                beginLate(false);
+                return CompletableFuture.completedFuture(null);
+            }
             requestedBy = statementNumber;
             Spare spare = startTs == 0 ? regions.placement().spares().take() : null;
             if (spare != null) {
@@ -242,7 +264,7 @@ final class TransactionTimestamps {
 
     private void beginLate(boolean readsEarly) {
         lateMark = buffer.mark();
-        late = new LateStatement(regions, readsEarly);
+        late = new LateStatement(regions, readsEarly, this::confirmed);
     }
 
     /** Null unless the statement runs before it has its timestamp. */
@@ -290,9 +312,9 @@ final class TransactionTimestamps {
         long known = startTs();
         LateStatement statement = late;
         if (statement != null) {
-            return statement.fitsCommit(buffer)
+            return known != 0 && statement.fitsCommit(buffer)
                     ? CompletableFuture.completedFuture(known)
-                    : request().thenApply(ts -> known);
+                    : request().thenApply(ts -> startTs());
         }
         CompletableFuture<Long> start = known != 0 ? CompletableFuture.completedFuture(known) : request();
         synchronized (transaction) {

@@ -8,7 +8,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.flotilladb.proto.AllocateIdsResponse;
-import org.flotilladb.proto.AnnounceResponse;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
@@ -593,12 +592,10 @@ public final class PlacementGroup implements StateMachine {
                 response.accept(PlacementResponse.newBuilder()
                         .setLockWaits(leader.lockWaits(request.getLockWaits()))
                         .build());
-            case ANNOUNCE -> {
-                safePoints.announced(request.getAnnounce());
+            case ANNOUNCE ->
                 response.accept(PlacementResponse.newBuilder()
-                        .setAnnounce(AnnounceResponse.getDefaultInstance())
+                        .setAnnounce(safePoints.announced(request.getAnnounce()))
                         .build());
-            }
             case SAFE_POINT ->
                 response.accept(PlacementResponse.newBuilder()
                         .setSafePoint(safePoints.resolved(request.getSafePoint()))

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.flotilladb.proto.AnnounceRequest;
+import org.flotilladb.proto.AnnounceResponse;
 import org.flotilladb.proto.HistoryHold;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.ReadRange;
@@ -141,7 +142,7 @@ final class SafePointCoordinator {
     // ---- reports ----------------------------------------------------------------------------------------------------
 
     /** Receives the start timestamp of a client's oldest transaction. */
-    void announced(AnnounceRequest request) {
+    AnnounceResponse announced(AnnounceRequest request) {
         if (request.getOldestStartTs() <= 0) {
             announcements.remove(request.getClientId());
         } else if (announcements.size() < MAX_CLIENTS || announcements.containsKey(request.getClientId())) {
@@ -153,6 +154,11 @@ final class SafePointCoordinator {
                             name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)),
                             listenedNs));
         }
+        long retainedTs = now.getAsLong() - TimestampFormat.of(retentionMs(), 0);
+        return AnnounceResponse.newBuilder()
+                .setWantedSafePoint(Math.max(retainedTs, forced))
+                .setRetentionMs(PlacementPolicy.of(state.settings()).retentionMs())
+                .build();
     }
 
     /**
@@ -288,7 +294,8 @@ final class SafePointCoordinator {
         byte[] missing = resolved.firstMissing();
         boolean late = clock.nanoTime() - movedNs > LATE_NS;
         if (late && state.closedSafePoint() < state.safePoint() && missing != null) {
-            status.setHeldBackBy("a Region that has not confirmed it yet, with the key " + hex(missing));
+            status.setHeldBackBy("a Region that has not confirmed it yet, with the key " + hex(missing))
+                    .setHeldBackMs((clock.nanoTime() - movedNs) / MS);
         } else if (hold != null
                 && hold.getTimestamp() <= retainedTs
                 && (oldest == null || hold.getTimestamp() < oldest.startTs)) {
@@ -299,7 +306,12 @@ final class SafePointCoordinator {
                     .setHeldBackBy(
                             "the oldest transaction of " + (oldest.client.isEmpty() ? "a client" : oldest.client));
         }
-        return status.build();
+        if (status.getHeldBackAt() != 0) {
+            status.setHeldBackMs(
+                    TimestampFormat.physicalMs(retainedTs) - TimestampFormat.physicalMs(status.getHeldBackAt()));
+        }
+        long ageMs = TimestampFormat.physicalMs(now.getAsLong()) - TimestampFormat.physicalMs(state.safePoint());
+        return status.setAgeMs(state.safePoint() == 0 ? 0 : Math.max(0, ageMs)).build();
     }
 
     private static String hex(byte[] key) {

@@ -121,6 +121,10 @@ final class LateRequests {
                 }
             }
             stamped.setPrewrite(prewrite.setMinCommitTs(timestamp));
+        } else if (request.hasBatchGet()) {
+            stamped.setBatchGet(request.getBatchGet().toBuilder().setReadTs(timestamp));
+        } else if (request.hasScan()) {
+            stamped.setScan(request.getScan().toBuilder().setReadTs(timestamp));
         }
         return stamped.build();
     }

@@ -116,8 +116,12 @@ final class RequestDispatcher {
             answer.accept(RegionErrors.busy(tooMany()));
             return;
         }
-        if (request.getSpansRegions()) {
+        if (request.getSpansRegions() && !request.getLockKeys().hasClaim()) {
             spanning.handle(request, answer, this::region);
+            return;
+        }
+        if (request.getSpansRegions() && !request.hasLate()) {
+            new SpanningClaim(regions.readStates(), clock, request, answer, this::region).next();
             return;
         }
         if (direct.handle(request, answer, this)) {

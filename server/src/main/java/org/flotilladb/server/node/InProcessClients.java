@@ -42,9 +42,11 @@ final class InProcessClients implements AutoCloseable {
      */
     TransactionClient connect(List<String> addresses, long operationTimeoutMs) {
         ClientSettings usual = ClientSettings.of(addresses);
-        return new TransactionClient(
+        TransactionClient client = new TransactionClient(
                 new ClientSettings(addresses, operationTimeoutMs, usual.requestTimeoutMs(), usual.lockTtlMs()),
                 environment);
+        client.named("the node " + address);
+        return client;
     }
 
     /** @param failure returns why the node has stopped, or null */

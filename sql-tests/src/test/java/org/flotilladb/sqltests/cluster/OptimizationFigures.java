@@ -69,6 +69,11 @@ class OptimizationFigures {
         compare(Optimization.EARLY_VALUES, application, "INSERT INTO ordered (n) VALUES (?)", 10, this::anyId);
         application.setAutoCommit(false);
         compare(Optimization.LATER_LOCKS, application, "INSERT INTO ordered (n) VALUES (?)", 1, this::anyId);
+        String take = "SELECT id FROM t WHERE id > ? ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED";
+        compare(Optimization.CLAIMS, application, take, 1, this::anyId);
+        compare(Optimization.CLAIMED_RANGES, application, take, 1, this::anyId);
+        application.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+        compare(Optimization.LATE_READS, application, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
         compare(Optimization.SORTED_RUNS, client, "INSERT INTO appended VALUES (?)", 4000, () -> ++lastId);
         compare(Optimization.BULK_COMMIT, client, "INSERT INTO loaded VALUES (?1, MOD(?1, 100))", 1000, () -> ++lastId);
         // Five rows, each in a Region of its own.

@@ -410,7 +410,7 @@ final class ComparedRun implements AutoCloseable {
         long[] usesBefore = uses();
         List<String> found = neighbor.disturb(
                 table,
-                neighborWrites,
+                neighborWrites && statement.form() != Form.SKIPPING_QUERY,
                 () -> outcome(() -> {
                     // Some applications keep a statement, and others prepare it for each use.
                     if (history.size() % 3 == 0 && prepared.containsKey(statement.sql())) {
@@ -529,7 +529,7 @@ final class ComparedRun implements AutoCloseable {
         }
         statement.execute();
         List<String> rows = result(statement);
-        if (form != Form.SORTED_QUERY && form != Form.LOCKING_QUERY) {
+        if (form != Form.SORTED_QUERY && form != Form.LOCKING_QUERY && form != Form.SKIPPING_QUERY) {
             Collections.sort(rows);
         }
         return rows;

@@ -36,6 +36,8 @@ public final class StatementGrammar {
         SORTED_QUERY,
         /** A sorted query with FOR UPDATE. */
         LOCKING_QUERY,
+        /** The same with SKIP LOCKED, so no other session may lock a row. */
+        SKIPPING_QUERY,
         /** A query that needs to read each row only a few times. No index may cover it, because the probe counts only rows. */
         LINEAR_QUERY,
         WRITE,
@@ -45,7 +47,7 @@ public final class StatementGrammar {
     /** @param written the table that it changes, or null */
     record Generated(String sql, Form form, String written) {
         boolean onlyReads() {
-            return written == null && form != Form.LOCKING_QUERY;
+            return written == null && form != Form.LOCKING_QUERY && form != Form.SKIPPING_QUERY;
         }
     }
 
@@ -221,6 +223,9 @@ public final class StatementGrammar {
         if (random.nextInt(12) == 0) {
             return lookup(grammar, table);
         }
+        if (random.nextInt(14) == 0) {
+            return skipping(grammar, table);
+        }
         int kind = random.nextInt(100);
         if (kind < 22) {
             return query(grammar, within(300, MAX_COST, () -> grammar.query(2)).sql());
@@ -261,6 +266,18 @@ public final class StatementGrammar {
         String source = grammar.oneOf(table, table, "whole", "v1", "(SELECT id, a, b FROM whole)");
         String value = grammar.oneOf("b", "b", "(SELECT SUM(w.b) FROM t2 LEFT JOIN whole w ON w.id = t2.a)");
         return new Generated("SELECT a, " + value + " FROM " + source + " x WHERE id = ?", Form.QUERY, null);
+    }
+
+    private Generated skipping(QueryGrammar grammar, String table) {
+        String condition =
+                grammar.oneOf("id > ?", "id > ? AND b <> 2", "a = ?", "s >= 's2'", grammar.condition("x", 0));
+        return new Generated(
+                "SELECT id, a, b, s FROM " + table + " x WHERE " + condition + " ORDER BY "
+                        + grammar.oneOf("id", "id", "id", grammar.order())
+                        + grammar.oneOf("", " FETCH FIRST 3 ROWS ONLY", " OFFSET 1 ROW FETCH FIRST ROW ONLY")
+                        + " FOR UPDATE SKIP LOCKED",
+                Form.SKIPPING_QUERY,
+                null);
     }
 
     private Generated special(QueryGrammar grammar, String table) {

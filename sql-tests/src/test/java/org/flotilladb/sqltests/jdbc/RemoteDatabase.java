@@ -32,6 +32,10 @@ final class RemoteDatabase implements AutoCloseable {
         h2 = DriverManager.getConnection("jdbc:h2:mem:");
     }
 
+    String url() {
+        return url;
+    }
+
     Connection connect() throws SQLException {
         return DriverManager.getConnection(url);
     }

@@ -298,4 +298,22 @@ class WriteShortcutsTest {
         }
         return Arrays.toString(statement.executeBatch());
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT n FROM t WHERE id = 7", "SELECT n FROM t WHERE id < 4"})
+    void firstReadOfASnapshotTakesItsTimestamp(String query) throws SQLException {
+        try (Connection reader = database.connect(";PUSHDOWN=FALSE")) {
+            reader.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            reader.setAutoCommit(false);
+            assertEquals(1, database.requests(() -> {
+                rows(reader, query);
+                reader.commit();
+            }));
+            rows(other, "ALTER TABLE t ALTER n SET DATA TYPE BIGINT; UPDATE t SET n = 1");
+            List<String> before = rows(reader, query);
+            assertEquals("1", before.get(0));
+            rows(other, "UPDATE t SET n = 2");
+            assertEquals(before, rows(reader, query));
+        }
+    }
 }

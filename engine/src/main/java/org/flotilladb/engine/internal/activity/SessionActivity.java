@@ -37,7 +37,7 @@ public final class SessionActivity implements TransactionObserver {
     final String user;
     private final SlowStatementLog slowLog;
     private final CounterStripe stripe = SqlCounters.nextStripe();
-    private final StatementWaits waits = new StatementWaits(RunningCommand::checkCanceled);
+    private final StatementWaits waits;
     private final StatementUsage commits;
     private final Runnable cancel;
 
@@ -64,6 +64,7 @@ public final class SessionActivity implements TransactionObserver {
     SessionActivity(DatabaseActivity database, long id, String user, SlowStatementLog slowLog, Runnable cancel) {
         this.database = database;
         this.id = id;
+        this.waits = new StatementWaits(id, RunningCommand::checkCanceled);
         this.user = user;
         this.slowLog = slowLog;
         this.cancel = cancel;

@@ -25,6 +25,7 @@ import org.h2.expression.condition.ConditionInList;
 import org.h2.expression.condition.ConditionNot;
 import org.h2.expression.condition.NullPredicate;
 import org.h2.expression.function.ConcatFunction;
+import org.h2.expression.function.CurrentDateTimeValueFunction;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
 import org.h2.value.CompareMode;
@@ -39,12 +40,18 @@ final class ExpressionCompiler {
     private final SessionLocal session;
     private final TableFilter filter;
     private final boolean hasCollation;
+    private boolean allowsMoments;
 
     ExpressionCompiler(SessionLocal session, TableFilter filter) {
         this.session = session;
         this.filter = filter;
         this.hasCollation =
                 !CompareMode.OFF.equals(session.getDatabase().getCompareMode().getName());
+    }
+
+    /** Allows TIMESTAMP WITH TIME ZONE and the current time, as the queues of schedulers need them. Only Stores that know claims compare this type. */
+    void allowMoments() {
+        allowsMoments = true;
     }
 
     /** The position of a column in the rows of the table, or -1 for other expressions and for pseudo columns such as _ROWID_. */
@@ -69,9 +76,11 @@ final class ExpressionCompiler {
         if (expression instanceof ExpressionColumn) {
             return column(expression);
         }
-        if (expression instanceof ValueExpression || expression instanceof Parameter) {
+        if (expression instanceof ValueExpression
+                || expression instanceof Parameter
+                || (allowsMoments && expression instanceof CurrentDateTimeValueFunction)) {
             Value value = expression.getValue(session);
-            require(!isCollated(value.getValueType()), "a text with a collation");
+            require(isComparable(value.getValueType()), "a constant of an unsupported type");
             return RowExpression.constant(ProgramValues.limited(value));
         }
         if (expression instanceof CompareLike) {
@@ -128,8 +137,10 @@ final class ExpressionCompiler {
                 || expression instanceof ConditionInConstantSet;
     }
 
-    private boolean isCollated(int type) {
-        return type == Value.VARCHAR && hasCollation;
+    private boolean isComparable(int type) {
+        return type == Value.TIMESTAMP_TZ
+                ? allowsMoments
+                : ProgramValues.isComparable(type) && !(type == Value.VARCHAR && hasCollation);
     }
 
     private RowExpression column(Expression expression) {
@@ -138,8 +149,7 @@ final class ExpressionCompiler {
         require(
                 type != Value.ROW && type != Value.ARRAY && type != Value.JAVA_OBJECT && !DataType.isLargeObject(type),
                 "a column of an unsupported type");
-        boolean isComparable = ProgramValues.isComparable(type) && !isCollated(type);
-        return RowExpression.column(storedColumn(expression), isComparable ? type : RowExpression.OPAQUE);
+        return RowExpression.column(storedColumn(expression), isComparable(type) ? type : RowExpression.OPAQUE);
     }
 
     private static RowExpression arithmetic(Expression expression, List<RowExpression> operands) {

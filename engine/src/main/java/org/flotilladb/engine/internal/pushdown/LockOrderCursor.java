@@ -26,11 +26,11 @@ import org.h2.value.Value;
  * would lock all matching rows and sort them afterwards, unless the order is that of the first columns of an index. Used by the thread of
  * the session.
  */
-final class LockOrderCursor extends PushdownCursor {
+class LockOrderCursor extends PushdownCursor {
     /** @param keys the values of the sorted expressions, at their positions in a row of the result */
     private record Candidate(Row row, Value[] keys) {}
 
-    private final Select select;
+    final Select select;
 
     /** How many expressions of the order this cursor is responsible for. -1 before the first search, 0 if it leaves the order to H2. */
     private int promisedKeys = -1;
@@ -49,8 +49,12 @@ final class LockOrderCursor extends PushdownCursor {
     LockOrderCursor(TableFilter filter, AllColumnsForPlan namedColumns) {
         super(filter, namedColumns);
         this.select = filter.getSelect();
-        // H2 asks whether the rows have an order before it searches, and how far that goes only afterwards.
-        H2Queries.setIndexSortedColumns(select, 1);
+        if (suits(select)) {
+            // H2 asks whether the rows have an order before it searches, and how far that goes only afterwards.
+            H2Queries.setIndexSortedColumns(select, 1);
+        } else {
+            promisedKeys = 0;
+        }
     }
 
     /** The first table must get this cursor, whichever the planner chooses. The condition is evaluated before and after sorting. */
@@ -95,6 +99,11 @@ final class LockOrderCursor extends PushdownCursor {
         }
     }
 
+    /** Whether the rows of the current search come in the order of the index. */
+    boolean keepsIndexOrder() {
+        return sortedKeys == 0;
+    }
+
     private void plan() {
         promisedKeys = 0;
         if (select.getTopTableFilter() != filter || SearchPlan.isSortedByIndex(select)) {
@@ -110,7 +119,7 @@ final class LockOrderCursor extends PushdownCursor {
         promisedKeys = keys;
     }
 
-    private boolean needsNoJoinedTable(Expression expression) {
+    boolean needsNoJoinedTable(Expression expression) {
         List<TableFilter> all = new ArrayList<>();
         filter.visit(all::add);
         return all.stream()

@@ -109,6 +109,17 @@ public final class ProgramRun implements RowProgram {
     }
 
     @Override
+    public boolean matches(byte[] key, byte[] row) {
+        try {
+            columns.moveTo(key, row);
+            return program.filter().evaluate(columns).isTrue();
+        } catch (RuntimeException | StackOverflowError e) {
+            // H2 decides.
+            return true;
+        }
+    }
+
+    @Override
     public boolean needsOnlyCount() {
         return countsAllRows && lastGroup != null;
     }

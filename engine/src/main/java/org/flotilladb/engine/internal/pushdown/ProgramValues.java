@@ -40,6 +40,11 @@ final class ProgramValues {
         };
     }
 
+    /** The filter of a claim can also compare moments. */
+    static boolean isReadable(int type) {
+        return isComparable(type) || type == Value.TIMESTAMP_TZ;
+    }
+
     /** Whether equal values of the type are identical. The numbers 1.0 and 1.00 are not. */
     static boolean hasOneForm(int type) {
         return isComparable(type) && type != Value.NUMERIC;
@@ -53,7 +58,7 @@ final class ProgramValues {
     /** Reads a value from bytes that may be invalid. */
     static Value read(RowReader in) {
         int type = in.peek();
-        require(isComparable(type), "a value of an unsupported type");
+        require(isReadable(type), "a value of an unsupported type");
         if (type != Value.NUMERIC && type != Value.DECFLOAT) {
             return readTrusted(in);
         }

@@ -26,7 +26,7 @@ public class PushdownCursor extends HashingCursor implements RowsAhead {
     private final AllColumnsForPlan namedColumns;
     boolean reverse;
     /** Null if all searches are left to H2. */
-    private PushdownIndex index;
+    PushdownIndex index;
 
     /** Null before the first search. */
     private SearchPlan plan;
@@ -52,12 +52,17 @@ public class PushdownCursor extends HashingCursor implements RowsAhead {
     /** Called while H2 plans a statement, possibly several times. */
     public static void install(TableFilter filter, AllColumnsForPlan namedColumns) {
         if (filter.getIndex() == null && !(H2Queries.cursor(filter) instanceof PushdownCursor)) {
-            H2Queries.setCursor(
-                    filter,
-                    LockOrderCursor.suits(filter.getSelect())
-                            ? new LockOrderCursor(filter, namedColumns)
-                            : new PushdownCursor(filter, namedColumns));
+            H2Queries.setCursor(filter, create(filter, namedColumns));
         }
+    }
+
+    private static PushdownCursor create(TableFilter filter, AllColumnsForPlan namedColumns) {
+        if (SkipLockedCursor.skips(filter.getSelect())) {
+            return new SkipLockedCursor(filter, namedColumns);
+        }
+        return LockOrderCursor.suits(filter.getSelect())
+                ? new LockOrderCursor(filter, namedColumns)
+                : new PushdownCursor(filter, namedColumns);
     }
 
     @Override

@@ -1,7 +1,10 @@
 package org.flotilladb.engine.internal.pushdown;
 
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.engine.internal.codec.EntryLayout;
+import org.flotilladb.engine.internal.codec.RowLayout;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
 import org.h2.message.DbException;
@@ -29,6 +32,31 @@ public interface PushdownIndex {
     record Matches(List<Row> rows, boolean isComplete) {
         public static final Matches NONE = new Matches(List.of(), true);
     }
+
+    /** The rows of the table, for a query with SKIP LOCKED. */
+    interface ClaimableRows {
+        /** Whether the query locks rows, and can claim them. */
+        boolean canClaim(SessionLocal session);
+
+        /** The transaction, after all that precedes the lock of a row. */
+        StatementTransaction beforeLocks(SessionLocal session);
+
+        /** Whether the locks also protect the work of other connections. */
+        boolean guards(SessionLocal session);
+
+        RowLayout layout();
+
+        byte[] rowsPrefix();
+
+        byte[] key(Row row);
+
+        Row decode(SessionLocal session, byte[] key, byte[] value);
+    }
+
+    ClaimableRows claimable();
+
+    /** The start and the end of the keys of a search; null if it finds one row at most. */
+    Map.Entry<byte[], byte[]> range(SessionLocal session, SearchRow start, SearchRow end);
 
     /** False if the session leaves all searches to H2. */
     boolean pushesDown(SessionLocal session);

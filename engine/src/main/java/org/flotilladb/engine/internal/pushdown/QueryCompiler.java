@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.h2.command.query.Select;
@@ -57,8 +58,21 @@ final class QueryCompiler {
         return filter.getJoin() == null && filter.getJoinCondition() == null && filter.getFilterCondition() == null;
     }
 
-    /**
-     * Returns null unless a program can compute the condition, the groups and all aggregates.
+    /** The condition as the filter of a claim; null unless a program can compute it. */
+    byte[] claimFilter(RowLayout layout) {
+        try {
+            expressions.allowMoments();
+            byte[] program = new ScanProgram(condition(select.getCondition()), null, false, List.of(), List.of())
+                    .with(layout)
+                    .encode();
+            ScanProgram.decode(program);
+            return program;
+        } catch (UnsupportedProgramException e) {
+            return null;
+        }
+    }
+
+    /** Returns null unless a program can compute the condition, the groups and all aggregates.
      *
      * @param entries null for a program that reads rows
      */

@@ -87,12 +87,12 @@ final class RowExpression {
 
     static RowExpression column(long column, int type) {
         require(column >= 0 && column < Constants.MAX_COLUMNS, "an invalid column number");
-        require(type == OPAQUE || ProgramValues.isComparable(type), "a column of an unsupported type");
+        require(type == OPAQUE || ProgramValues.isReadable(type), "a column of an unsupported type");
         return new RowExpression(Operator.COLUMN, type, (int) column, null, List.of());
     }
 
     static RowExpression constant(Value value) {
-        require(ProgramValues.isComparable(value.getValueType()), "a constant of an unsupported type");
+        require(ProgramValues.isReadable(value.getValueType()), "a constant of an unsupported type");
         return new RowExpression(Operator.CONSTANT, value.getValueType(), 0, value, List.of());
     }
 

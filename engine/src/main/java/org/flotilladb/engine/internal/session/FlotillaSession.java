@@ -67,6 +67,7 @@ public final class FlotillaSession implements MovableSession {
     private final SessionUser login;
     private final String user;
     private final Staleness staleness = new Staleness();
+    private final LazyResults lazyResults = new LazyResults();
     private final MirrorConnection connection;
     private final StatementRunner runner;
     private final SessionActivity activity;
@@ -197,11 +198,13 @@ public final class FlotillaSession implements MovableSession {
                 known.plan().keepCached(h2Session(), sql);
             }
         }
+        state().rest(lazyResults);
         return prepared;
     }
 
     private <T> T run(String sql, SqlWork<T> work, boolean onlyPrepares) throws SQLException {
         StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, work, onlyPrepares);
+        state().wake();
         RunningCommand call = RunningCommand.beginCall();
         long beganNs = System.nanoTime();
         boolean isScript = false;
@@ -246,6 +249,7 @@ public final class FlotillaSession implements MovableSession {
             if (isMeasured) {
                 activity.statementEnded(sql, call.executed(), failure);
             }
+            state().rest(lazyResults);
         }
     }
 
@@ -340,6 +344,7 @@ public final class FlotillaSession implements MovableSession {
     public void noteResult(Statement h2) throws SQLException {
         ResultSet result = h2.getResultSet();
         activity.noteResult(result);
+        lazyResults.note(result);
         connection.earlier().note(result);
     }
 
@@ -469,6 +474,7 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public void commit() throws SQLException {
         checkOpen();
+        state().wake();
         boolean isMeasured = state().hasWrites();
         SQLException failure = null;
         if (isMeasured) {
@@ -511,6 +517,7 @@ public final class FlotillaSession implements MovableSession {
             throw SqlErrorConverter.convert(e).getSQLException();
         } finally {
             state().dropPrepared();
+            state().rest(lazyResults);
         }
     }
 
@@ -519,6 +526,7 @@ public final class FlotillaSession implements MovableSession {
         checkOpen();
         H2Sessions.rollback(h2Connection(), savepoint);
         state().statementEnds(h2Session(), true);
+        state().rest(lazyResults);
     }
 
     @Override

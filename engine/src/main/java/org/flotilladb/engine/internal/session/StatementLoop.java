@@ -281,11 +281,9 @@ final class StatementLoop<T> {
             database.keySpace().countRemoteQuery(refusal);
         }
 
-        if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst()) {
+        boolean mayTakeShortcuts = !onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst();
+        if (mayTakeShortcuts && known.shortcuts() != null && known.shortcuts().allow(state(), h2())) {
             attempt.shortcuts = known.shortcuts();
-        }
-        if (attempt.shortcuts != null) {
-            attempt.shortcuts.allow(state(), h2());
         } else if (!onlyPrepares && known.values() != null) {
             // A statement with shortcuts does not wait for its timestamp, which may instead arrive with its values.
             attempt.early = known.values();

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
@@ -24,12 +26,13 @@ final class WriteShortcuts {
         this.statement = statement;
     }
 
-    /** Returns null unless the statement writes or locks rows in a simple way, and a second run could not be noticed. */
+    /** Returns null unless the statement only reads, or writes or locks rows in a simple way, and a second run could not be noticed. */
     static WriteShortcuts of(StatementDescription statement) {
         boolean isPlain = statement.has(Trait.WRITES_PLAINLY)
                 || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
                 || statement.has(Trait.MERGES_PLAINLY)
-                || statement.has(Trait.LOCKS_PLAINLY);
+                || statement.has(Trait.LOCKS_PLAINLY)
+                || statement.onlyReads();
         boolean isRepeatable = isPlain
                 && !statement.runsCode()
                 && !statement.has(Trait.CALLS_ADMIN_FUNCTION)
@@ -40,8 +43,17 @@ final class WriteShortcuts {
         return isRepeatable ? new WriteShortcuts(statement) : null;
     }
 
-    /** Prepares an execution that is not part of a batch. */
-    void allow(SessionState state, SessionLocal session) {
+    /** Prepares an execution that is not part of a batch. Returns false if it takes no shortcut. */
+    boolean allow(SessionState state, SessionLocal session) {
+        if (statement.onlyReads()) {
+            boolean beginsSnapshot = !TransactionModes.readsCommitted(session)
+                    && !state.inTransaction()
+                    && !session.isLazyQueryExecution();
+            if (Shortcut.LATE_SNAPSHOT.countIf(beginsSnapshot)) {
+                state.takeTimestamp(Timestamp.AT_ACCESS);
+            }
+            return beginsSnapshot;
+        }
         boolean reliesOnRows = nextReliesOnRows();
         // The source of a MERGE may read rows that no lock confirms.
         boolean merges = statement.has(Trait.MERGES_PLAINLY);
@@ -51,6 +63,7 @@ final class WriteShortcuts {
         if (reliesOnRows && (merges || statement.has(Trait.WRITES_PLAINLY))) {
             state.locks().group(Grouping.STATEMENT);
         }
+        return true;
     }
 
     private boolean nextReliesOnRows() {

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.engine.internal.pushdown.Search;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -37,6 +38,11 @@ final class DelegateIndex extends TableIndex {
     @Override
     public Cursor find(SessionLocal session, SearchRow start, SearchRow end, Search search) {
         return rows.find(session, start, end, search);
+    }
+
+    @Override
+    public Map.Entry<byte[], byte[]> range(SessionLocal session, SearchRow start, SearchRow end) {
+        return rows.range(session, start, end);
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -349,6 +350,15 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
+    }
+
+    @Override
+    public Map.Entry<byte[], byte[]> range(SessionLocal session, SearchRow first, SearchRow last) {
+        byte[] start = bound(session, first, true);
+        byte[] end = bound(session, last, false);
+        return Arrays.compareUnsigned(start, end) >= 0 || isOneEntry(session, first, start, end)
+                ? null
+                : Map.entry(start, end);
     }
 
     /** Returns whether a range can contain no other key than its start. */

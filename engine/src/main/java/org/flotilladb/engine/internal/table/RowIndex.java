@@ -5,6 +5,7 @@ import java.math.RoundingMode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
@@ -204,6 +205,23 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
     }
 
     @Override
+    public Map.Entry<byte[], byte[]> range(SessionLocal session, SearchRow start, SearchRow end) {
+        Long from = bound(start, true);
+        Long to = bound(end, false);
+        return from != null && to != null && from >= to ? null : Map.entry(firstKey(from), keyAfter(to));
+    }
+
+    private byte[] firstKey(Long from) {
+        return from == null ? regionTable.rowsPrefix() : regionTable.rowKey(from);
+    }
+
+    private byte[] keyAfter(Long to) {
+        return to == null || to == Long.MAX_VALUE
+                ? KeyBytes.after(regionTable.rowsPrefix())
+                : regionTable.rowKey(to + 1);
+    }
+
+    @Override
     public List<Matches> findAll(SessionLocal session, List<Value[]> keys, Search search) {
         List<byte[]> rowKeys = new ArrayList<>(keys.size());
         keys.forEach(key -> rowKeys.add(regionTable.rowKey(key[0].getLong())));
@@ -249,10 +267,8 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
         if (from != null && to != null && from > to) {
             return new OneRow(null);
         }
-        byte[] start = from == null ? regionTable.rowsPrefix() : regionTable.rowKey(from);
-        byte[] end = to == null || to == Long.MAX_VALUE
-                ? KeyBytes.after(regionTable.rowsPrefix())
-                : regionTable.rowKey(to + 1);
+        byte[] start = firstKey(from);
+        byte[] end = keyAfter(to);
         KeyCursor filtered = null;
         if (search.filter() != null) {
             ScanPushdown pushdown =

@@ -2,8 +2,10 @@ package org.flotilladb.engine.internal.table;
 
 import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.codec.RowLayout;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
@@ -12,7 +14,7 @@ import org.h2.result.Row;
 import org.h2.table.Table;
 
 /** Gives H2 the present state of a row that its statement has read and is about to change, or selects FOR UPDATE. Stateless. */
-record RowLocker(KeySpaceTable table) {
+record RowLocker(KeySpaceTable table) implements PushdownIndex.ClaimableRows {
     private static final int SESSION_TIMEOUT = -1;
     private static final int SKIP_LOCKED = -2;
 
@@ -34,17 +36,10 @@ record RowLocker(KeySpaceTable table) {
                     && !state.locks().isForUpdate(session)) {
                 return asWritten(session, row);
             }
-            boolean guards = KeyLocks.locksRows(session) && state.locks().hasLockingClause(session);
-            if (guards) {
-                // A DDL statement of this process must wait before it takes the table, or the holder could not write
-                // it.
-                table.lock(session, Table.WRITE_LOCK);
-            }
-            if (KeyLocks.locksRows(session)) {
-                state.reliesOnRows(session, table);
-                if (state.locks().locksLater(transaction, key)) {
-                    return asWritten(session, row);
-                }
+            boolean guards = guards(session);
+            prepareLocks(session);
+            if (KeyLocks.locksRows(session) && state.locks().locksLater(transaction, key)) {
+                return asWritten(session, row);
             }
             int waitMs = timeoutMs == SESSION_TIMEOUT ? state.locks().rowWaitMs() : timeoutMs;
             waitMs = waitMs == SKIP_LOCKED ? 0 : waitMs;
@@ -66,6 +61,55 @@ record RowLocker(KeySpaceTable table) {
             }
             throw SqlErrorConverter.convert(e);
         }
+    }
+
+    private void prepareLocks(SessionLocal session) {
+        if (guards(session)) {
+            // A DDL statement of this process must wait before it takes the table, or the holder could not write it.
+            table.lock(session, Table.WRITE_LOCK);
+        }
+        if (KeyLocks.locksRows(session)) {
+            table.state(session).reliesOnRows(session, table);
+        }
+    }
+
+    @Override
+    public boolean guards(SessionLocal session) {
+        return KeyLocks.locksRows(session) && table.state(session).locks().hasLockingClause(session);
+    }
+
+    @Override
+    public boolean canClaim(SessionLocal session) {
+        SessionState state = table.state(session);
+        return !state.batchReads().collects()
+                && (KeyLocks.locksRows(session) || state.locks().isForUpdate(session))
+                && table.transaction(session).canClaim();
+    }
+
+    @Override
+    public StatementTransaction beforeLocks(SessionLocal session) {
+        prepareLocks(session);
+        return table.transaction(session);
+    }
+
+    @Override
+    public RowLayout layout() {
+        return table.layout();
+    }
+
+    @Override
+    public byte[] rowsPrefix() {
+        return table.rowsPrefix();
+    }
+
+    @Override
+    public byte[] key(Row row) {
+        return table.rowKey(row.getKey());
+    }
+
+    @Override
+    public Row decode(SessionLocal session, byte[] key, byte[] value) {
+        return table.decode(session, table.rowNumber(key), value);
     }
 
     /**

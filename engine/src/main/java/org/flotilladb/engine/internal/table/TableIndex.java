@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.table;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex.ClaimableRows;
 import org.flotilladb.engine.internal.pushdown.Search;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
@@ -42,6 +43,11 @@ abstract class TableIndex extends Index implements PushdownIndex {
     @Override
     public boolean pushesDown(SessionLocal session) {
         return regionTable.mirror().pushesDown(session);
+    }
+
+    @Override
+    public ClaimableRows claimable() {
+        return new RowLocker(regionTable);
     }
 
     @Override

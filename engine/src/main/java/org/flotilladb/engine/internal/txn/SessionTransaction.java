@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.txn;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
@@ -119,6 +120,9 @@ public abstract class SessionTransaction {
     /** The items of a batch have the same command, and share a timestamp. */
     private @Nullable Command lastCommand;
 
+    /** Whether a result still reads. Null during a statement. */
+    private @Nullable BooleanSupplier lazyResults;
+
     private long commits;
 
     private Timestamp nextTimestamp = Timestamp.AT_BEGIN;
@@ -185,6 +189,23 @@ public abstract class SessionTransaction {
     public boolean hasWrites() {
         StatementTransaction open = keys;
         return open != null && inTransaction() && open.hasWrites();
+    }
+
+    /** See {@link StatementTransaction#rest}. */
+    public void rest(BooleanSupplier isReading) {
+        lazyResults = isReading;
+        StatementTransaction open = keys;
+        if (open != null && inTransaction()) {
+            open.rest(isReading);
+        }
+    }
+
+    public void wake() {
+        lazyResults = null;
+        StatementTransaction open = keys;
+        if (open != null) {
+            open.wake();
+        }
     }
 
     /** Returns whether new keys are locked before the insert. A DDL statement needs no locks, because it has fenced the table. */
@@ -490,6 +511,10 @@ public abstract class SessionTransaction {
         catalog = null;
         marks.begin();
         follow(session);
+        if (lazyResults != null && lazyResults.getAsBoolean()) {
+            // A lazy result begins its transaction with its first row, and no statement ends after that.
+            keys().rest(lazyResults);
+        }
     }
 
     private void follow(SessionLocal session) {

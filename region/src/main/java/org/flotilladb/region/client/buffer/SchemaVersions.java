@@ -48,6 +48,13 @@ public final class SchemaVersions {
                 : plan);
     }
 
+    /** Moves the plans that have passed the check of a renewal to its timestamp. */
+    public void renew(long timestamp) {
+        byPrefix.replaceAll((prefix, plan) -> plan.isPending() || plan.fence.getTimestamp() > timestamp
+                ? plan
+                : new Plan(plan.fence.toBuilder().setTimestamp(timestamp).build(), plan.mark));
+    }
+
     /** Removes the plans of a statement that has ended without a timestamp. */
     public void removePending() {
         byPrefix.values().removeIf(Plan::isPending);

@@ -398,18 +398,28 @@ public final class WriteBuffer {
      * @param withValues whether the mutations contain values, or only keys and kinds
      */
     public Iterator<Mutation> mutations(boolean withValues) {
-        return new Mutations(withValues);
+        return new Mutations(withValues, new byte[0]);
+    }
+
+    /** The mutations from a key on, without values. */
+    public Iterator<Mutation> mutationsFrom(byte[] start) {
+        return new Mutations(false, start);
     }
 
     private final class Mutations implements Iterator<Mutation> {
         private final boolean withValues;
-        private final WriteHistory.Cursor writes = history.new Cursor(ScanBounds.ALL, Long.MAX_VALUE);
-        private final Iterator<Map.Entry<byte[], Long>> locks = held.entrySet().iterator();
-        private BufferedWrite write = writes.next();
-        private Map.Entry<byte[], Long> lock = nextLock();
+        private final WriteHistory.Cursor writes;
+        private final Iterator<Map.Entry<byte[], Long>> locks;
+        private BufferedWrite write;
+        private Map.Entry<byte[], Long> lock;
 
-        Mutations(boolean withValues) {
+        Mutations(boolean withValues, byte[] start) {
             this.withValues = withValues;
+            this.writes = history
+            .new Cursor(start.length == 0 ? ScanBounds.ALL : new ScanBounds(start, null, false), Long.MAX_VALUE);
+            this.locks = held.tailMap(start).entrySet().iterator();
+            this.write = writes.next();
+            this.lock = nextLock();
         }
 
         private Map.Entry<byte[], Long> nextLock() {

@@ -14,6 +14,7 @@ import org.flotilladb.region.client.buffer.WriteBuffer;
  * @param buffer the writes and locks; at least one
  * @param reads the read set to validate, in key order; empty unless the transaction is serializable and writes
  * @param schemaVersions the timestamps at which the writes were planned, by key prefix
+ * @param holderTs 0 unless the transaction was renewed; then the start that its row locks have
  * @param startedNs when the transaction took its start timestamp, on the client's monotonic clock
  * @param minCommitTs the highest timestamp that the transaction has read at; the commit timestamp must be above it
  * @param freesSpace whether a Store with a full disk must accept the commit
@@ -26,6 +27,7 @@ public record CommitInput(
         List<ReadRange> reads,
         List<Fence> schemaVersions,
         long startTs,
+        long holderTs,
         long startedNs,
         long minCommitTs,
         boolean freesSpace,

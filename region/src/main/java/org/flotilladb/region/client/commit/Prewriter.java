@@ -149,6 +149,7 @@ final class Prewriter {
         }
         return request.setPrimary(primary)
                 .setStartTs(transaction.startTs())
+                .setHolderTs(transaction.holderTs())
                 .setTtlMs(ttlMs())
                 .setMinCommitTs(transaction.minCommitTs())
                 .setWaitMs(lockWaitMs())

@@ -41,6 +41,8 @@ public final class SchemaFenceClient {
     /** The locked key that prevented the fence in a Region; null if there is none so far. */
     private volatile byte[] lockedKey;
 
+    private volatile boolean rejectsPlan;
+
     /** @param waitMs how long to wait for transactions that are committing */
     public SchemaFenceClient(RegionClient client, LockResolver resolver, byte[] prefix, long waitMs) {
         this.client = client;
@@ -82,6 +84,19 @@ public final class SchemaFenceClient {
      */
     public CompletableFuture<byte[]> runUnlessGuarded() {
         return runAfterGuards(client.nowNs() + waitMs * 500_000L);
+    }
+
+    /**
+     * Raises nothing, but checks a plan for the prefix that its transaction renews. Each fence that arrives later is above the renewal.
+     *
+     * @return whether no fence rejects the plan
+     */
+    public CompletableFuture<Boolean> renewPlan(long plannedTs, long renewedTs) {
+        RaiseFenceRequest request = RaiseFenceRequest.newBuilder()
+                .setRenewedPlanTs(plannedTs)
+                .setFence(Fence.newBuilder().setPrefix(ProtoBytes.wrap(prefix)).setTimestamp(renewedTs))
+                .build();
+        return walk(from -> raise(from, request.toBuilder())).thenApply(done -> !rejectsPlan);
     }
 
     private CompletableFuture<byte[]> runAfterGuards(long untilNs) {
@@ -149,6 +164,9 @@ public final class SchemaFenceClient {
             RaiseFenceResponse raised = response.getRaiseFence();
             if (raised.hasLocked()) {
                 lockedKey = raised.getLocked().getKey().toByteArray();
+            }
+            if (raised.getRejectsPlan()) {
+                rejectsPlan = true;
             }
             return raised.getNext().toByteArray();
         });

@@ -7,11 +7,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.Optimization;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ConfirmRequest;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.LateTimestampRequest;
+import org.flotilladb.proto.LateTimestampResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.region.client.buffer.WriteBuffer;
@@ -35,12 +39,15 @@ public final class LateStatement {
     private static final byte[] NO_KEY = {};
 
     private final RegionClient client;
+    private final ObjLongConsumer<LateStatement> onTimestamp;
     private final long catalogEpoch;
     private final long earlierSequenceRequests;
     private final List<EarlyRead> reads = new ArrayList<>();
     private boolean readsEarly;
 
-    public LateStatement(RegionClient client, boolean readsEarly) {
+    /** @param onTimestamp receives the timestamp that a leader has taken for a read or a claim */
+    public LateStatement(RegionClient client, boolean readsEarly, ObjLongConsumer<LateStatement> onTimestamp) {
+        this.onTimestamp = onTimestamp;
         this.client = client;
         this.catalogEpoch = client.placement().catalogEpoch();
         this.earlierSequenceRequests = client.placement().sequenceRequests();
@@ -63,6 +70,13 @@ public final class LateStatement {
         buffer.mutations(false)
                 .forEachRemaining(mutation -> keys.add(mutation.getKey().toByteArray()));
         return areInOneNearRegion(keys);
+    }
+
+    /** Whether a read of these keys can probably take the timestamp. */
+    public boolean fitsRead(List<byte[]> keys) {
+        return client.placement().clusterVersion() >= ClusterVersion.LATE_READS
+                && !Optimization.LATE_READS.isOff()
+                && areInOneNearRegion(keys);
     }
 
     private boolean areInOneNearRegion(List<byte[]> keys) {
@@ -93,12 +107,20 @@ public final class LateStatement {
                 });
     }
 
-    /** Whether a replica in this process shows that none of these keys exists now. */
-    public boolean areAbsentHere(List<byte[]> keys) {
-        List<byte[]> values = read(
-                        keys.get(0), rows -> values(rows, keys), remote -> CompletableFuture.completedFuture(null))
-                .join();
-        return values != null && values.stream().allMatch(Objects::isNull);
+    /** Whether a replica in this process shows that none of these keys exists now, while a lock would need a request. */
+    public static boolean areAbsentAtFollower(RegionClient client, List<byte[]> keys) {
+        LocalNode local = client.environment().local();
+        if (local == null || client.placement().lateTimestampNode() == null) {
+            return false;
+        }
+        try (NewestRows rows = local.newest(keys.get(0), false, null)) {
+            List<byte[]> values = rows.obstacle() == null ? values(rows, keys) : null;
+            return values != null && values.stream().allMatch(Objects::isNull);
+        }
+    }
+
+    public synchronized void stopEarlyReads() {
+        readsEarly = false;
     }
 
     private static List<byte[]> values(NewestRows rows, List<byte[]> keys) {
@@ -189,6 +211,13 @@ public final class LateStatement {
             }
         }
         return request.build();
+    }
+
+    /** Returns the timestamp that a leader has taken for a {@link #request}. */
+    public long received(LateTimestampResponse response) {
+        client.placement().received(response);
+        onTimestamp.accept(this, response.getTimestamp());
+        return response.getTimestamp();
     }
 
     /** The timestamp that has arrived with the values of a sequence, if it needs no check by a leader. Otherwise 0. */

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
@@ -26,6 +28,7 @@ import org.flotilladb.region.client.lock.LockResolver;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
@@ -153,6 +156,61 @@ public final class TimestampReader {
             known = closed;
         }
         known.add(request.getContext(), ts, response.getClosedIndex());
+    }
+
+    /**
+     * Reads ascending keys of one Region with the request that takes the timestamp of a statement.
+     *
+     * @return false if the caller must read them as usual
+     */
+    public CompletableFuture<Boolean> getAllLate(
+            LateStatement statement, List<byte[]> keys, TreeMap<byte[], byte[]> found) {
+        BatchGetRequest.Builder get = BatchGetRequest.newBuilder().setReadTs(LateTimestamps.PENDING);
+        keys.forEach(key -> get.addKeys(ProtoBytes.wrap(key)));
+        return readLate(statement, keys.get(0), request -> request.setBatchGet(get), (route, response) -> {
+                    boolean isWhole = response.getBatchGet().getLookedUp() == keys.size();
+                    pairs(response.getBatchGet().getRowsList()).forEach(row -> found.put(row.key(), row.value()));
+                    return isWhole;
+                })
+                .thenApply(Boolean.TRUE::equals);
+    }
+
+    /** The same for an ascending scan. Completes with null if the caller must read as usual. */
+    public CompletableFuture<Page> scanLate(
+            LateStatement statement, byte[] start, byte[] end, int limit, int maxBytes) {
+        ScanRequest scan = scanRequest(start, end, false, limit, maxBytes, LateTimestamps.PENDING);
+        return readLate(
+                statement,
+                start,
+                request -> request.setScan(scan),
+                (route, response) ->
+                        response.getScan().hasLocked() ? null : page(response.getScan(), route, start, end, false));
+    }
+
+    private <T> CompletableFuture<T> readLate(
+            LateStatement statement,
+            byte[] key,
+            UnaryOperator<RegionRequest.Builder> read,
+            BiFunction<Route, RegionResponse, T> onResponse) {
+        Attempt attempt = begin(LateTimestamps.PENDING);
+        RegionRequest.Builder request = read.apply(request(attempt)).setLate(statement.request(null));
+        return client.cache()
+                .locate(key, attempt.deadlineNs)
+                .thenCompose(route -> client.router()
+                        .call(route, request, attempt.deadlineNs)
+                        .thenApply(result -> {
+                            if (result.failure() != null) {
+                                throw result.failure();
+                            }
+                            if (result.regroup()) {
+                                return null;
+                            }
+                            noteClosed(
+                                    request,
+                                    result.response(),
+                                    statement.received(result.response().getLate()));
+                            return onResponse.apply(route, result.response());
+                        }));
     }
 
     /** The committed value of a key, or null. */
@@ -325,7 +383,7 @@ public final class TimestampReader {
         });
     }
 
-    static List<Pair> pairs(List<KeyValue> rows) {
+    public static List<Pair> pairs(List<KeyValue> rows) {
         List<Pair> pairs = new ArrayList<>(rows.size());
         for (KeyValue row : rows) {
             pairs.add(new Pair(row.getKey().toByteArray(), row.getValue().toByteArray()));

@@ -109,7 +109,9 @@ public final class TimestampLimit {
                         newest(request.getPrewrite().getMutationsList()),
                         newer(
                                 request.getPrewrite().getStartTs(),
-                                request.getPrewrite().getMinCommitTs()));
+                                newer(
+                                        request.getPrewrite().getMinCommitTs(),
+                                        request.getPrewrite().getCheckTs())));
             case COMMIT ->
                 newer(request.getCommit().getStartTs(), request.getCommit().getCommitTs());
             case COMPACT_STORE -> request.getCompactStore().getTimestamp();

@@ -78,7 +78,16 @@ public final class PeerSafePoint {
                                 : request.getChanges().getAfterTs(),
                         safePoint);
             case PREWRITE -> checkStart(request.getPrewrite().getStartTs(), safePoint);
-            case LOCK_KEYS -> checkStart(request.getLockKeys().getStartTs(), safePoint);
+            case LOCK_KEYS ->
+                checkStart(
+                        Math.max(
+                                request.getLockKeys().getStartTs(),
+                                request.getLockKeys().getRenewedTs()),
+                        safePoint);
+            case RAISE_FENCE ->
+                request.getRaiseFence().getRenewedPlanTs() == 0
+                        ? null
+                        : checkStart(request.getRaiseFence().getRenewedPlanTs(), safePoint);
             case VALIDATE -> checkStart(request.getValidate().getStartTs(), safePoint);
             case COMMIT -> checkEnd(request.getCommit().getStartTs(), closed);
             case ROLLBACK -> checkEnd(request.getRollback().getStartTs(), closed);

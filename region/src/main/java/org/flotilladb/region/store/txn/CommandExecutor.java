@@ -22,6 +22,7 @@ import org.flotilladb.proto.HeartbeatRequest;
 import org.flotilladb.proto.HeartbeatResponse;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.KeyValue;
+import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.RaiseFenceRequest;
 import org.flotilladb.proto.RaiseFenceResponse;
@@ -38,6 +39,7 @@ import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.proto.RollbackResponse;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
+import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.blocks.RowSnapshot;
@@ -49,6 +51,7 @@ import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.LockLister;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.MvccReader;
 
 /**
  * Executes the commands of transactions. Each command first checks the latches of its keys. Its checks and its proposal
@@ -57,6 +60,7 @@ import org.flotilladb.region.store.mvcc.MvccCommands;
 public final class CommandExecutor {
 
     private static final int RESOLVE_BATCH = 1024;
+    private static final int MAX_CANDIDATES = 1024;
 
     private final RegionTransactions txn;
     private final CommandLog log;
@@ -109,11 +113,7 @@ public final class CommandExecutor {
             case LOCK_KEYS -> locks.lock(command, request.getLockKeys());
             case UNLOCK_KEYS -> locks.unlock(command, request.getUnlockKeys());
             case HEARTBEAT -> heartbeat(command, request.getHeartbeat());
-            case LIST_LOCKS ->
-                answerRead(
-                        command,
-                        RegionResponse.newBuilder()
-                                .setListLocks(LockLister.page(store.data(), txn.region(), request.getListLocks())));
+            case LIST_LOCKS -> listLocks(command, request.getListLocks());
             case REMOVE_RANGE -> removeRange(command, request.getRemoveRange());
             case RAISE_FENCE -> raiseFence(command, request.getRaiseFence());
             case VALIDATE -> validation.validate(command, request.getValidate());
@@ -224,6 +224,11 @@ public final class CommandExecutor {
             return;
         }
         txn.raiseMaxTs(request.getReadTs());
+        if (request.getPassesLocks()) {
+            answerRead(
+                    command, RegionResponse.newBuilder().setScan(ScanPages.response(pastLocks(start, end, request))));
+            return;
+        }
         byte[] hiding = txn.latches.firstHiding(start, end, request.getReadTs());
         if (hiding != null && !store.failPoints().hit("latches-unseen")) {
             txn.waitQueue.park(command, hiding, Long.MAX_VALUE);
@@ -247,6 +252,41 @@ public final class CommandExecutor {
             return;
         }
         answerRead(command, request.getReadTs(), RegionResponse.newBuilder().setScan(ScanPages.response(page)));
+    }
+
+    /** The first rows, and in their order the keys with a stored lock, which have the lock's value if it has one. */
+    private Page pastLocks(byte[] start, byte[] end, ScanRequest request) {
+        List<Pair> found = new ArrayList<>();
+        int maxRows = Math.min(ScanPages.maxRows(request), MAX_CANDIDATES);
+        try (RowSnapshot rows = store.data().rows()) {
+            for (byte[] from = start; ; ) {
+                Page page = rows.scan(
+                        KeySpan.of(from, end),
+                        false,
+                        maxRows - found.size(),
+                        ScanPages.maxBytes(request),
+                        request.getReadTs(),
+                        MvccReader.NO_BYPASS);
+                found.addAll(page.rows());
+                if (page.locked() == null) {
+                    return new Page(found, page.resumeKey(), null);
+                }
+                byte[] key = page.locked().getKey().toByteArray();
+                long holder = page.locked().getStartTs();
+                LockRecord lock = MvccCommands.ownLock(txn.reader(), key, holder);
+                byte[] value = lock != null && lock.value() != null
+                        ? lock.value()
+                        : txn.reader()
+                                .get(key, request.getReadTs(), new long[] {holder})
+                                .value();
+                found.add(new Pair(key, value != null ? value : new byte[0]));
+                from = Arrays.copyOf(key, key.length + 1);
+                boolean isOver = end.length > 0 && Arrays.compareUnsigned(from, end) >= 0;
+                if (isOver || found.size() >= maxRows) {
+                    return new Page(found, isOver ? null : from, null);
+                }
+            }
+        }
     }
 
     private void changes(PendingCommand command, ChangesRequest request) {
@@ -540,7 +580,36 @@ public final class CommandExecutor {
         }
     }
 
+    /** A renewed transaction may have a start above a fence, and have passed it before it was raised. */
+    private void listLocks(PendingCommand command, ListLocksRequest request) {
+        long renewedTs = store.failPoints().hit("renewed-locks-not-awaited") ? 0 : txn.fences.renewedTs();
+        ListLocksRequest widened = request.toBuilder()
+                .setMaxStartTs(Math.max(request.getMaxStartTs(), renewedTs))
+                .build();
+        answerRead(
+                command,
+                RegionResponse.newBuilder().setListLocks(LockLister.page(store.data(), txn.region(), widened)));
+    }
+
+    private void renewPlan(PendingCommand command, RaiseFenceRequest request) {
+        Fence plan = request.getFence().toBuilder()
+                .setTimestamp(request.getRenewedPlanTs())
+                .build();
+        txn.raiseMaxTs(request.getFence().getTimestamp());
+        txn.fences.renews(request.getFence().getTimestamp());
+        answerRead(
+                command,
+                RegionResponse.newBuilder()
+                        .setRaiseFence(RaiseFenceResponse.newBuilder()
+                                .setNext(txn.region().getEnd())
+                                .setRejectsPlan(txn.fences.rejects(txn.region(), List.of(plan)))));
+    }
+
     private void raiseFence(PendingCommand command, RaiseFenceRequest request) {
+        if (request.getRenewedPlanTs() != 0) {
+            renewPlan(command, request);
+            return;
+        }
         Fence fence = request.getFence();
         RegionResponse done = RegionResponse.newBuilder()
                 .setRaiseFence(
@@ -564,7 +633,7 @@ public final class CommandExecutor {
             command.answer.accept(done);
             return;
         }
-        txn.fences.proposes(txn.region(), fence);
-        log.proposeUnlatched(command, RegionEntry.newBuilder().setRaiseFence(fence), done);
+        log.proposeUnlatched(
+                command, RegionEntry.newBuilder().setRaiseFence(txn.fences.proposes(txn.region(), fence)), done);
     }
 }

@@ -61,6 +61,10 @@ final class LockCommands {
             return;
         }
         txn.raiseMaxTs(request.getForUpdateTs());
+        if (request.hasClaim()) {
+            new ClaimCommand(txn, store, command).run();
+            return;
+        }
         List<Pair> versions = new ArrayList<>(request.getKeysCount());
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
@@ -83,7 +87,7 @@ final class LockCommands {
                                 KeyError.newBuilder().setAborted("the transaction that requests a lock has ended")));
                 return;
             }
-            if (request.getIfPresent() && (version == null || valueOf(key, version) == null)) {
+            if (request.getIfPresent() && (version == null || valueOf(txn.reader(), key, version) == null)) {
                 answerLocks(command, answer.setAbsent(true));
                 return;
             }
@@ -121,7 +125,7 @@ final class LockCommands {
             long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(txn.reader(), key, newest);
             answer.setUnchangedSince(Math.max(answer.getUnchangedSince(), changedTs + 1));
             byte[] value = newest != null && (request.getReadsNewest() || newestTs <= request.getForUpdateTs())
-                    ? valueOf(key, newest)
+                    ? valueOf(txn.reader(), key, newest)
                     : null;
             if (value != null) {
                 answer.addRows(KeyValue.newBuilder().setKey(each).setValue(UnsafeByteOperations.unsafeWrap(value)));
@@ -131,11 +135,10 @@ final class LockCommands {
     }
 
     /** The value of a key as of its newest version, or null. */
-    private byte[] valueOf(byte[] key, Pair newest) {
+    static byte[] valueOf(CommandReader reader, byte[] key, Pair newest) {
         byte[] record = newest.value();
         if (WriteRecord.isLock(record) || WriteRecord.isLarge(record)) {
-            return txn.reader()
-                    .get(key, MvccKeys.commitTs(newest.key()), MvccReader.NO_BYPASS)
+            return reader.get(key, MvccKeys.commitTs(newest.key()), MvccReader.NO_BYPASS)
                     .value();
         }
         return WriteRecord.isDelete(record) ? null : WriteRecord.value(record);

@@ -31,6 +31,8 @@ public final class PeerFences {
     /** The fences that this leader has proposed. They may not be applied yet. */
     private final List<Fence> proposed = new ArrayList<>();
 
+    private long renewedTs;
+
     PeerFences(FailPoints failPoints) {
         this.failPoints = failPoints;
     }
@@ -62,9 +64,23 @@ public final class PeerFences {
         return false;
     }
 
-    void proposes(Region region, Fence fence) {
+    /** Notes that plans up to this timestamp may stand for older ones. */
+    void renews(long timestamp) {
+        renewedTs = Math.max(renewedTs, timestamp);
+    }
+
+    long renewedTs() {
+        return renewedTs;
+    }
+
+    /** Returns the fence for the log. It is above the plans that were renewed while the request was on its way. */
+    Fence proposes(Region region, Fence requested) {
+        Fence fence = requested.getTimestamp() > renewedTs || failPoints.hit("fence-below-renewal")
+                ? requested
+                : requested.toBuilder().setTimestamp(renewedTs + 1).build();
         proposed.removeIf(each -> isCovered(each, region));
         proposed.add(fence);
+        return fence;
     }
 
     static boolean isCovered(Fence fence, Region region) {

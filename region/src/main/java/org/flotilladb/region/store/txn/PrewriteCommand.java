@@ -15,6 +15,7 @@ import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.LockRecord;
@@ -42,6 +43,9 @@ final class PrewriteCommand {
     private final PendingCommand command;
     private final PrewriteRequest request;
     private final long startTs;
+    /** The start under which the transaction has its row locks. */
+    private final long holderTs;
+
     private final long nowNs;
     private final long lockDeadlineNs;
     private final KvReader data;
@@ -79,6 +83,7 @@ final class PrewriteCommand {
         this.command = command;
         this.request = command.request.getPrewrite();
         this.startTs = request.getStartTs();
+        this.holderTs = request.getHolderTs() != 0 ? request.getHolderTs() : startTs;
         this.nowNs = store.clock().nanoTime();
         this.lockDeadlineNs = command.arrivedNs + request.getWaitMs() * 1_000_000L;
         this.data = txn.reader();
@@ -87,9 +92,27 @@ final class PrewriteCommand {
 
     /** Executes the command. It gets a response, becomes a proposal, or waits. */
     void run() {
-        if (!validation.rejects(command, request.getReadsList()) && checkAsyncCommit() && checkKeys()) {
+        if (request.getCheckTs() != 0) {
+            check();
+        } else if (!validation.rejects(command, request.getReadsList()) && checkAsyncCommit() && checkKeys()) {
             runs = new RunSearch(txn, store, request, allKeys).find();
             runSingles();
+        }
+    }
+
+    /** Like a read: after its response, no other transaction can commit these keys at or below its timestamp. */
+    private void check() {
+        if (!store.failPoints().hit("renewal-max-ts-not-raised")) {
+            txn.raiseMaxTs(request.getCheckTs());
+        }
+        if (!checkKeys() || !checkLatches() || !checkOwnRecords() || !checkConflicts()) {
+            return;
+        }
+        if (txn.leader.leaseHolds()) {
+            end();
+        } else {
+            command.answer.accept(
+                    RegionErrors.notReady("the lease of Region " + txn.region().getId() + " has expired"));
         }
     }
 
@@ -252,7 +275,7 @@ final class PrewriteCommand {
 
     private boolean checkMemoryLocks() {
         for (LatchedKey held : keys) {
-            long holder = held.shared() ? 0 : txn.memoryLocks.holder(held.key(), startTs);
+            long holder = held.shared() ? 0 : txn.memoryLocks.holder(held.key(), holderTs);
             if (holder == 0) {
                 continue;
             }
@@ -260,7 +283,7 @@ final class PrewriteCommand {
                 answer.clear();
                 return end(KeyError.newBuilder().setLocked(txn.memoryLocks.info(held.key())));
             }
-            txn.waitQueue.parkForLock(holder, command, startTs, held.key(), lockDeadlineNs);
+            txn.waitQueue.parkForLock(holder, command, holderTs, held.key(), lockDeadlineNs);
             return false;
         }
         return true;
@@ -291,7 +314,7 @@ final class PrewriteCommand {
             return false;
         }
         command.exclusive = !LockRecord.isShared(mutation.getKind());
-        txn.waitQueue.parkForAnyLock(holderStartTs, command, startTs, key, lookNs);
+        txn.waitQueue.parkForAnyLock(holderStartTs, command, holderTs, key, lookNs);
         return true;
     }
 

@@ -120,6 +120,8 @@ public final class RegionTransactions {
         unloadedFrom = new byte[0];
         unloadedSinceNs = nowNs;
         raiseMaxTs(freshTs);
+        // The earlier leader may have renewed plans.
+        fences.renews(freshTs);
         openReader(freshTs);
     }
 
@@ -135,6 +137,7 @@ public final class RegionTransactions {
 
     /** Called when the Region has taken over the keys of another one. */
     public void merged() {
+        fences.renews(maxTs());
         history.end();
         unloadedFrom = new byte[0];
         unloadedSinceNs = store.clock().nanoTime();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.flotilladb.driver.keyspace.KeyScope;
 import org.flotilladb.proto.AccessRights;
+import org.flotilladb.proto.Claim;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LockKeysRequest;
@@ -154,7 +155,11 @@ final class DatabaseRights implements AccessRights {
     }
 
     private boolean permits(LockKeysRequest request) {
-        return containsAll(request.getKeysList()) && (request.getPrimary().isEmpty() || contains(request.getPrimary()));
+        Claim claim = request.getClaim();
+        return containsAll(request.getKeysList())
+                && (claim.getStart().isEmpty() || contains(claim.getStart(), claim.getEnd()))
+                && (claim.getRowPrefix().isEmpty() || contains(claim.getRowPrefix()))
+                && (request.getPrimary().isEmpty() || contains(request.getPrimary()));
     }
 
     private boolean containsAll(List<ByteString> keys) {
