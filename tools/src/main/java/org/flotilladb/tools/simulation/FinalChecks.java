@@ -87,6 +87,7 @@ final class FinalChecks {
             probe(branch);
         }
         lockWithoutFaults();
+        emptyQueue();
         resolveLocks();
         world.awaitTrue(
                 "no ended transaction waits for a lock",
@@ -109,6 +110,7 @@ final class FinalChecks {
         history.checkTimestamps(commitTs);
         history.checkFences(commitTs);
         world.mutexJudge().check(writtenKeys());
+        world.queueJudge().check(writtenKeys());
         world.checkViolation();
     }
 
@@ -124,6 +126,23 @@ final class FinalChecks {
                 () -> clients.stream().noneMatch(SimClient::busy));
         for (String row : lockJudge.rows()) {
             lockJudge.isRead(row, read(row));
+        }
+    }
+
+    /** The jobs of failed workers become free without any other request. */
+    private void emptyQueue() {
+        long limit = time.nowNs() + CALM_LIMIT_MS * MS;
+        while (!world.queueJudge().isEmpty(writtenKeys())) {
+            if (time.nowNs() > limit) {
+                throw new SimulationFailure("no worker gets the last jobs of the queue" + world.state());
+            }
+            for (boolean hasJobs = true; hasJobs && time.nowNs() < limit; ) {
+                CompletableFuture<Boolean> worked =
+                        clients.get(0).queueSession().work().exceptionally(failure -> false);
+                world.await("a worker has its jobs", CALM_LIMIT_MS, worked);
+                hasJobs = worked.join();
+            }
+            world.runUntil(time.nowNs() + 500 * MS, () -> false);
         }
     }
 

@@ -10,6 +10,7 @@ import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.workload.LockSession;
 import org.flotilladb.tools.simulation.workload.MutexSession;
+import org.flotilladb.tools.simulation.workload.QueueSession;
 import org.flotilladb.tools.simulation.workload.SimSession;
 
 /**
@@ -27,6 +28,7 @@ final class SimClient {
     private final List<SimSession> sessions = new ArrayList<>();
     private final List<LockSession> lockSessions = new ArrayList<>();
     private MutexSession mutexSession;
+    private QueueSession queueSession;
     private SimNode node;
     private TransactionClient client;
     private final List<TransactionClient> incarnations = new ArrayList<>();
@@ -93,6 +95,7 @@ final class SimClient {
                 world.mutexJudge(),
                 name,
                 world.clients().stream().map(SimClient::name).toList());
+        queueSession = new QueueSession(client, node, life.fork("queue session"), world.queueJudge());
         for (int i = 0; i < LOCK_SESSIONS; i++) {
             lockSessions.add(new LockSession(client, node, life.fork("lock session " + i), world.lockJudge()));
         }
@@ -110,6 +113,7 @@ final class SimClient {
         sessions.forEach(SimSession::start);
         if (mutexSession != null) {
             mutexSession.start();
+            queueSession.start();
         }
         lock();
     }
@@ -131,18 +135,23 @@ final class SimClient {
         lockSessions.forEach(LockSession::stop);
         if (mutexSession != null) {
             mutexSession.stop();
+            queueSession.stop();
         }
     }
 
     boolean busy() {
         return sessions.stream().anyMatch(SimSession::busy)
                 || lockSessions.stream().anyMatch(LockSession::busy)
-                || (mutexSession != null && mutexSession.busy());
+                || (mutexSession != null && (mutexSession.busy() || queueSession.busy()));
     }
 
     /** The present activities of the busy sessions. */
     List<String> doing() {
         return sessions.stream().filter(SimSession::busy).map(SimSession::doing).toList();
+    }
+
+    QueueSession queueSession() {
+        return queueSession;
     }
 
     SimSession session() {

@@ -38,6 +38,7 @@ import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle;
 import org.flotilladb.tools.simulation.workload.MutexOracle;
+import org.flotilladb.tools.simulation.workload.QueueOracle;
 import org.flotilladb.tools.simulation.workload.SimHistory;
 
 /**
@@ -85,6 +86,7 @@ final class SimWorld {
     private final SimHistory history;
     private final DeadlockOracle lockJudge;
     private final MutexOracle mutexJudge;
+    private final QueueOracle queueJudge;
     private final List<String> addresses = new ArrayList<>();
     private final List<SimServer> servers = new ArrayList<>();
     private final List<SimClient> clients = new ArrayList<>();
@@ -161,6 +163,7 @@ final class SimWorld {
         }
         lockJudge = new DeadlockOracle(time, history, faults, this::locksLast);
         mutexJudge = new MutexOracle(history, faults, !kinds.isEmpty());
+        queueJudge = new QueueOracle(history, faults, !kinds.isEmpty());
         int initialMembers = joins ? nodes - 1 : nodes;
         for (int i = 1; i <= initialMembers; i++) {
             addresses.add(address(i));
@@ -209,6 +212,10 @@ final class SimWorld {
 
     DeadlockOracle lockJudge() {
         return lockJudge;
+    }
+
+    QueueOracle queueJudge() {
+        return queueJudge;
     }
 
     MutexOracle mutexJudge() {

@@ -16,12 +16,10 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ChangeMembersRequest;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PrepareMergeRequest;
-import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
-import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -77,14 +75,6 @@ class LastingLocksScenarioTest extends ReadScenario {
         return world.clients().get(0).node();
     }
 
-    /** Null after a success. */
-    private FailureKind outcome(CompletableFuture<?> future) {
-        await("the operation is complete", future::isDone);
-        return future.handle((done, failure) ->
-                        failure == null ? null : ClientException.of(failure).kind())
-                .join();
-    }
-
     private Transaction joined() {
         Transaction transaction = client.begin(true);
         transaction.join(client.guards());
@@ -120,18 +110,6 @@ class LastingLocksScenarioTest extends ReadScenario {
     private void cutOffProcess() {
         world.addresses()
                 .forEach(node -> world.network().cut(world.clients().get(0).name(), node));
-    }
-
-    /** Heartbeats still pass, so the leader keeps its lease. */
-    private void loseEntriesOf(Region region) {
-        world.network().filter(message -> {
-            RaftBatch.Builder batch = message.getRaft().toBuilder().clearMessages();
-            message.getRaft().getMessagesList().stream()
-                    .filter(each -> each.getGroupId() != region.getId()
-                            || each.getMessage().getEntriesCount() == 0)
-                    .forEach(batch::addMessages);
-            return message.toBuilder().setRaft(batch).build();
-        });
     }
 
     private SimServer follower(byte[] key) {

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
@@ -19,6 +21,7 @@ import org.flotilladb.proto.TransferLeaderRequest;
 import org.flotilladb.raft.MessageType;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
+import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.store.common.PeerView;
@@ -34,8 +37,7 @@ abstract class ReadScenario {
     TransactionClient client;
 
     void form(String... bugs) {
-        SimulationSettings settings =
-                SimulationSettings.of(1).withFaults(Set.of()).withMoving(false).withDirected(false);
+        SimulationSettings settings = settings();
         for (String bug : bugs) {
             settings = settings.withBug(bug);
         }
@@ -44,6 +46,10 @@ abstract class ReadScenario {
         world.form();
         client = world.clients().get(0).client();
         write(0);
+    }
+
+    SimulationSettings settings() {
+        return SimulationSettings.of(1).withFaults(Set.of()).withMoving(false).withDirected(false);
     }
 
     /** Is called before the node starts. */
@@ -128,7 +134,7 @@ abstract class ReadScenario {
     }
 
     /** Sends a command to the leader of a key's Region until it is accepted. */
-    void command(byte[] key, RegionRequest.Builder request) {
+    RegionResponse command(byte[] key, RegionRequest.Builder request) {
         await("the Region is led", () -> leaderOf(region(key)) != null);
         RegionResponse response = ask(leaderOf(region(key)), region(key), request);
         for (int i = 0; i < 100 && response.hasError(); i++) {
@@ -136,6 +142,27 @@ abstract class ReadScenario {
             response = ask(leaderOf(region(key)), region(key), request);
         }
         assertFalse(response.hasError(), response::toString);
+        return response;
+    }
+
+    /** Null after a success. */
+    FailureKind outcome(CompletableFuture<?> future) {
+        await("the operation is complete", future::isDone);
+        return future.handle((done, failure) ->
+                        failure == null ? null : ClientException.of(failure).kind())
+                .join();
+    }
+
+    /** Heartbeats still pass, so the leader keeps its lease. */
+    void loseEntriesOf(Region region) {
+        world.network().filter(message -> {
+            RaftBatch.Builder batch = message.getRaft().toBuilder().clearMessages();
+            message.getRaft().getMessagesList().stream()
+                    .filter(each -> each.getGroupId() != region.getId()
+                            || each.getMessage().getEntriesCount() == 0)
+                    .forEach(batch::addMessages);
+            return message.toBuilder().setRaft(batch).build();
+        });
     }
 
     private RegionResponse ask(SimServer server, Region region, RegionRequest.Builder request) {

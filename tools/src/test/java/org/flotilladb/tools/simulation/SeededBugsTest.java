@@ -147,6 +147,7 @@ class SeededBugsTest {
                 arguments("repeat-is-conflict", Set.of(FaultKind.LOSS, FaultKind.DELAY)),
                 arguments("unique-by-read", DRAWN),
                 arguments("early-reads-unchecked", DRAWN),
+                arguments("renewal-keys-unchecked", DRAWN),
                 arguments("changes-max-ts-not-raised", DRAWN),
                 arguments("changes-latches-unseen", DRAWN),
                 arguments("changes-locks-unseen", DRAWN),

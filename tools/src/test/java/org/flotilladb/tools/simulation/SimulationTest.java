@@ -60,6 +60,7 @@ class SimulationTest {
             "disk full",
             "duel",
             "hibernated leader crashed",
+            "job done after SKIP LOCKED",
             "leader cut off",
             "leader transferred",
             "log batches lost",

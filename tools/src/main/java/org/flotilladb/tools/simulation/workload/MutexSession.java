@@ -18,6 +18,8 @@ import org.flotilladb.tools.simulation.check.WorkloadKeys;
 public final class MutexSession extends SessionLoop {
     private static final long LOCK_WAIT_MS = 5000;
     private static final long FENCE_WAIT_MS = 200;
+    private static final int LONG_HOLD_ONE_IN = 40;
+    private static final long LONG_HOLD_NS = 4000 * MS;
     private static final String CELLS = WorkloadKeys.branch(1) + "kc";
 
     private final MutexOracle judge;
@@ -97,7 +99,9 @@ public final class MutexSession extends SessionLoop {
 
     private CompletableFuture<Void> hold(Transaction mutex) {
         judge.locked(mutex);
-        CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
+        mutex.rest(() -> false);
+        // Now and then the holder outlasts the retention.
+        CompletableFuture<Void> work = node.sleep(random.nextInt(LONG_HOLD_ONE_IN) == 0 ? LONG_HOLD_NS : 0);
         for (int left = 1 + random.nextInt(3); left > 0; left--) {
             work = work.thenCompose(done -> read(random.nextInt(3) > 0))
                     .thenCompose(count -> think().thenCompose(done -> write(count + 1)));

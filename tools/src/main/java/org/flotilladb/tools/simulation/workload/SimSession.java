@@ -27,11 +27,14 @@ import org.flotilladb.tools.simulation.workload.SimHistory.Op;
 public final class SimSession extends SessionLoop {
     private static final int PAUSE_NS = 120_000_000;
     private static final long LOCK_WAIT_MS = 800;
+    private static final int RESTING_ONE_IN = 100;
+    private static final long MAX_REST_NS = 6000 * MS;
     private static final long COMMIT_DELAY_NS = 200_000_000L;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final RandomSource shortcuts;
+    private final RandomSource rests;
     private final SimHistory history;
     private final LongSupplier idleNs;
     private final SerializableWork serializable;
@@ -55,6 +58,7 @@ public final class SimSession extends SessionLoop {
 
         super(client, node, random);
         this.shortcuts = random.fork("shortcuts");
+        this.rests = random.fork("rests");
         this.history = history;
 
         this.idleNs = idleNs;
@@ -171,6 +175,7 @@ public final class SimSession extends SessionLoop {
                                 op.deed().encode());
                     }
                 })
+                .thenCompose(done -> mayRest(transaction))
                 .handle((done, failure) -> failure)
                 .thenCompose(failure -> {
                     if (node.dead()) {
@@ -183,6 +188,16 @@ public final class SimSession extends SessionLoop {
                         return DONE;
                     }
                     return commit(transaction, op);
+                });
+    }
+
+    /** In most runs this outlasts the retention, so the transaction is renewed or expires. */
+    private CompletableFuture<Void> mayRest(Transaction transaction) {
+        return rests.nextInt(RESTING_ONE_IN) != 0
+                ? DONE
+                : transaction.readTs().thenCompose(ts -> {
+                    transaction.rest(() -> false);
+                    return node.sleep(MAX_REST_NS / 2 + rests.nextInt((int) (MAX_REST_NS / 2 / MS)) * MS);
                 });
     }
 
@@ -204,7 +219,7 @@ public final class SimSession extends SessionLoop {
             if (node.dead()) {
                 return null;
             }
-            op.startTs = transaction.startTs();
+            op.startTs = transaction.commitStartTs();
             if (failure == null) {
                 history.committed(op);
                 return null;
