@@ -62,6 +62,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A subscription is ten minutes behind, and loses its changes after a day: see FLOTILLA.SUBSCRIPTIONS."
+      - alert: FlotillaHistoryIsHeldBack
+        expr: max by (job) (flotilla_safe_point_held_back_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Deleted rows stay {{ $value | humanizeDuration }} too long: the row safe_point_held_back_by of FLOTILLA.PLACEMENT says for whom."
+          docs: "#a-disk-is-full-or-slow"
       - alert: FlotillaCertificateExpires
         expr: flotilla_certificate_validity_seconds < 30 * 86400
         labels: {severity: warning}

@@ -191,6 +191,14 @@ public record FlotillaMetric(
                     .of("disk_capacity_bytes"),
             gauge(SURVEY, "regions.incomplete", NONE, "Regions of the cluster without all their replicas")
                     .of("regions_incomplete"),
+            gauge(SURVEY, "safe.point.age", MS, "Age of the oldest history that is kept")
+                    .of("safe_point_age_ms"),
+            gauge(
+                            SURVEY,
+                            "safe.point.held.back",
+                            MS,
+                            "How much more history than retention_ms a transaction or subscription keeps")
+                    .of("safe_point_held_back_ms"),
             gauge(SURVEY, "jobs.unfinished", NONE, "Jobs of all databases that have not ended")
                     .of("jobs_unfinished"),
             gauge(SURVEY, "schedules.failed", NONE, "Scheduled statements whose last run has failed")

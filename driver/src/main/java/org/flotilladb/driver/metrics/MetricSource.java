@@ -54,6 +54,10 @@ public final class MetricSource {
     /** Adds what any client of a cluster can find out. */
     public static void surveyCluster(KeySpace cluster, Map<String, Long> values) {
         values.put("regions_incomplete", ReadinessCheck.incompleteRegions(cluster.clusterAdmin()));
+        Map<String, String> placement = cluster.clusterAdmin().settings();
+        for (String key : List.of("safe_point_age_ms", "safe_point_held_back_ms")) {
+            values.put(key, Long.parseLong(placement.getOrDefault(key, "0")));
+        }
         BackgroundWork work = BackgroundWork.of(cluster);
         values.put("jobs_unfinished", work.unfinishedJobs());
         values.put("backups_failed", work.failedSchedules());

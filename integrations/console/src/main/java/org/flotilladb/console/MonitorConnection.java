@@ -33,6 +33,9 @@ final class MonitorConnection implements AutoCloseable {
                     "idleHolders",
                     "SELECT * FROM FLOTILLA.SESSIONS WHERE STATE = 'IDLE IN TRANSACTION' AND TRANSACTION_MS >= 2000"
                             + " AND SESSION_ID IN (SELECT HOLDER FROM FLOTILLA.LOCKS) ORDER BY TRANSACTION_MS DESC FETCH FIRST 5 ROWS ONLY"),
+            Map.entry(
+                    "history",
+                    "SELECT SETTING_NAME, SETTING_VALUE FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME LIKE 'safe_point%'"),
             Map.entry("tables", "SELECT * FROM FLOTILLA.TABLES"),
             Map.entry("regionsOfTable", "SELECT REGION_ID FROM FLOTILLA_REGIONS(?)"),
             Map.entry("sessions", "SELECT * FROM FLOTILLA.SESSIONS WHERE IS_CURRENT IS NOT TRUE ORDER BY SESSION_ID"),

@@ -58,7 +58,7 @@ export const overview = {
   },
   async refresh(instances) {
     data.instances = instances;
-    for (const name of ['stores', 'replication', 'backups', 'otherDatabases', ...OF_DATABASE]) {
+    for (const name of ['stores', 'replication', 'history', 'backups', 'otherDatabases', ...OF_DATABASE]) {
       if (!overview.root.isConnected) return;
       data[name] = await attempt(name);
     }

@@ -5,10 +5,14 @@ import { bytes, count, duration, plural } from './format.js';
 const LOW_DISK_SHARE = 0.05;
 const LONG_LAG_MS = 60000;
 const LONG_WAIT_MS = 1000;
+/** A transaction that reads nothing gives up its history within this time. */
+const LONG_HOLD_MS = 5000;
 
 const warning = (sentence, remedy, view) => ({ level: 'warn', sentence, remedy, view });
 
-function* nodeFindings(health, { stores = [], replication = [] }) {
+const setting = (rows, name) => rows.find(row => row.SETTING_NAME === name)?.SETTING_VALUE;
+
+function* nodeFindings(health, { stores = [], replication = [], history = [] }) {
   const missing = new Set([...Object.keys(health.missing), ...stores.filter(store => !store.ALIVE && store.STATE !== 'GONE').map(store => store.ADDRESS)]);
   for (const node of missing) {
     yield warning(`The node ${node} does not answer, but the database still serves.`,
@@ -17,6 +21,11 @@ function* nodeFindings(health, { stores = [], replication = [] }) {
   if (health.onlyCopy) yield warning('The data are not replicated.', health.onlyCopy);
   for (const store of stores.filter(each => each.ALIVE && each.AVAILABLE_BYTES < each.CAPACITY_BYTES * LOW_DISK_SHARE)) {
     yield warning(`The disk of ${store.ADDRESS} has only ${bytes(store.AVAILABLE_BYTES)} left.`, 'Free space on it, or add a node. A full disk rejects writes.');
+  }
+  const heldBackMs = Number(setting(history, 'safe_point_held_back_ms'));
+  if (heldBackMs >= LONG_HOLD_MS) {
+    yield warning(`Deleted rows stay ${duration(heldBackMs)} longer than retention_ms says, and fill the disks.`,
+      `They are kept for ${setting(history, 'safe_point_held_back_by')}.`, 'sessions');
   }
   for (const { REGIONS, LED, DEGRADED } of replication) {
     if (LED < REGIONS) yield warning(`No leader is known for ${plural(REGIONS - LED, 'Region')}.`, 'An election takes seconds. If it lasts longer, read the logs of the nodes.', 'regions');
@@ -76,12 +85,14 @@ export function findings(health, data, others) {
   if (found.length) return found;
   if (!health || !others) return [{ level: 'pending', sentence: 'Asking the nodes …', remedy: '' }];
   const nodes = health.nodes.length === 1 ? 'the node answers' : `all ${count(health.nodes.length)} nodes answer`;
+  const historyMs = Number(setting(data.history, 'safe_point_age_ms'));
   const unchecked = [...others].filter(([, each]) => errorOf(each)).map(([name, each]) => ` · ${name} is not checked: ${errorOf(each).message}`);
   return [{
     level: 'good',
     sentence: `All is well: ${nodes}, and the database serves.`,
     remedy: data.replication.error ? 'Only administrators see disks, replicas, jobs and backups, and the other databases, so these are not checked.'
       : `${plural(data.replication[0].REGIONS, 'Region')} · ${plural(data.instances.length, 'instance')} · ${plural(data.sessions.length, 'session')}`
+        + (historyMs ? ` · ${duration(historyMs)} of history` : '')
         + (data.backups.length ? '' : ' · no backup schedule') + (others.size ? ` · ${plural(others.size + 1, 'database')}` : '') + unchecked.join(''),
   }];
 }
