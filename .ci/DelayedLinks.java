@@ -7,9 +7,9 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 
-/** Forwards loopback ports, and adds 1 ms to each round trip. Arguments: FROM:TO ... It needs neither root nor netem. */
+/** Forwards loopback ports, and adds -DtripMs (1) to each round trip. Arguments: FROM:TO ... It needs neither root nor netem. */
 class DelayedLinks {
-    private static final long ONE_WAY_NS = 500_000;
+    private static final long ONE_WAY_NS = Long.getLong("tripMs", 1) * 500_000;
 
     private record Chunk(byte[] bytes, long dueNs) {}
 

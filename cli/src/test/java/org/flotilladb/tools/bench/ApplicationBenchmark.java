@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -36,6 +37,10 @@ public final class ApplicationBenchmark {
             benchmark.start(
                     List.of(arguments[1].strip().split(" +")),
                     List.of(arguments).subList(2, arguments.length));
+            if (Boolean.getBoolean("shop.eachInstance")) {
+                benchmark.measureEachInstance(Integer.parseInt(arguments[0]));
+                return;
+            }
             benchmark.measureCold();
             if (!arguments[0].equals("0")) {
                 benchmark.measureWarm(Integer.parseInt(arguments[0]));
@@ -83,6 +88,35 @@ public final class ApplicationBenchmark {
         printMedians("Warm", run(instances, "MIXED 10"));
     }
 
+    /** Prints the rows of a table. The instance that leads has the lowest median. */
+    private void measureEachInstance(int warmUpSeconds) throws IOException {
+        for (String kind : List.of("Orders", "Updates", "Jobs", "Pages", "Snapshots")) {
+            String phase = kind.toUpperCase(Locale.ROOT);
+            run(
+                    instances,
+                    phase + " "
+                            + (kind.equals("Orders")
+                                    ? warmUpSeconds
+                                    : Math.min(warmUpSeconds / 3, LONGEST_CHANGE_OF_PHASE_SECONDS)));
+            send(instances, phase + " 10");
+            LongSummaryStatistics mediansUs = new LongSummaryStatistics();
+            long count = 0;
+            for (Process instance : instances) {
+                Latencies found = answers(List.of(instance));
+                count += found.count();
+                found.reads.add(found.writes);
+                mediansUs.accept(found.reads.getValueAtPercentile(50));
+            }
+            System.out.printf(
+                    Locale.ROOT,
+                    "| %s | %,d | %.1f | %.1f |%n",
+                    kind,
+                    count / 10,
+                    mediansUs.getMin() / 1e3,
+                    mediansUs.getMax() / 1e3);
+        }
+    }
+
     private static void printMedians(String phase, Latencies found) {
         print(phase + ": median of a page, ms", found.reads.getValueAtPercentile(50) / 1e3);
         print(phase + ": median of an order, ms", found.writes.getValueAtPercentile(50) / 1e3);
@@ -93,11 +127,15 @@ public final class ApplicationBenchmark {
     }
 
     private static Latencies run(List<Process> processes, String command) throws IOException {
+        send(processes, command);
+        return answers(processes);
+    }
+
+    private static void send(List<Process> processes, String command) throws IOException {
         for (Process process : processes) {
             process.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
             process.getOutputStream().flush();
         }
-        return answers(processes);
     }
 
     private static Latencies answers(List<Process> processes) {
