@@ -210,4 +210,10 @@ public class PlansTest {
                         + " INSERT INTO events SELECT x * x * 1000, MOD(x, 2), x / 50 FROM SYSTEM_RANGE(1, 12000)");
         assertWork(db, 110, "SELECT id FROM events WHERE kind = 1 AND actor BETWEEN 7 AND 8");
     }
+
+@Test
+void pageAfterALargeOffsetKeepsTheIndexOfItsOrder() throws SQLException {
+ String plan = explain(db, "SELECT * FROM sales ORDER BY sold LIMIT 20 OFFSET 15000");
+ assertTrue(plan.contains("BY_DAY"), plan);
+}
 }

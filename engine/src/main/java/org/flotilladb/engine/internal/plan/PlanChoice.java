@@ -175,7 +175,19 @@ final class PlanChoice {
                     / first.estimates.distinct(
                             Arrays.asList(sort.getIndex().getColumns()).subList(0, sort.getSortedColumns()));
         }
-        return order.costNs() * Math.min(1, share);
+        return order.costNs() * Math.min(1, share) - skippedFetchesNs(order);
+    }
+
+    /** The entries before an OFFSET need no rows, unless a condition does. */
+    private double skippedFetchesNs(JoinOrder order) {
+        JoinStep step = order.step();
+        boolean skips =
+                written.size() == 1 && TableEstimates.hasEntries(step.index()) && step.keptRows() >= step.foundRows();
+        double rows = skips ? Math.min(planner.offset(Objects.requireNonNull(select)), step.foundRows()) : 0;
+        StepCosts costs = StepCosts.of(step.index().getTable());
+        // An index that suffices costs only its entries anyway.
+        double fetchesNs = Math.max(0, order.costNs() - step.foundRows() * costs.entryNs());
+        return rows == 0 ? 0 : fetchesNs * rows / step.foundRows();
     }
 
     /** Nothing here can fail, so a plan is never half changed. */

@@ -390,11 +390,21 @@ public final class Planner {
         return Math.min(groups, rows);
     }
 
-    private double limit(Select select) {
+    private @Nullable QueryLimits knownLimits(Select select) {
         boolean isKnown = Stream.of(select.getOffset(), select.getFetch())
                 .allMatch(each -> each == null || valueOf(each) != null);
-        QueryLimits limits = isKnown ? QueryLimits.of(select, session) : null;
+        return isKnown ? QueryLimits.of(select, session) : null;
+    }
+
+    private double limit(Select select) {
+        QueryLimits limits = knownLimits(select);
         return inExists.contains(select) ? 1 : limits == null ? QueryLimits.ALL : Math.max(1, limits.end());
+    }
+
+    /** 0 if it is unknown. */
+    double offset(Select select) {
+        QueryLimits limits = knownLimits(select);
+        return limits == null ? 0 : limits.offset();
     }
 
     /** The share of its rows that a query reads if it returns them in the order in which it finds them. */
