@@ -20,6 +20,9 @@ public final class ApplicationBenchmark {
     /** Another kind of request needs other compiled code, and other rows in the caches. */
     private static final int LONGEST_CHANGE_OF_PHASE_SECONDS = 30;
 
+    /** Compares the instances with each other, in place of the other figures. */
+    private static final boolean EACH_INSTANCE = Boolean.getBoolean("shop.eachInstance");
+
     private final List<Process> instances = new ArrayList<>();
 
     /** The latencies of all instances in microseconds. */
@@ -37,7 +40,7 @@ public final class ApplicationBenchmark {
             benchmark.start(
                     List.of(arguments[1].strip().split(" +")),
                     List.of(arguments).subList(2, arguments.length));
-            if (Boolean.getBoolean("shop.eachInstance")) {
+            if (EACH_INSTANCE) {
                 benchmark.measureEachInstance(Integer.parseInt(arguments[0]));
                 return;
             }
@@ -65,7 +68,9 @@ public final class ApplicationBenchmark {
                     .start());
         }
         answers(instances);
-        print("Start: until all have a connection, s", (System.nanoTime() - beganNs) / 1e9);
+        if (!EACH_INSTANCE) {
+            print("Start: until all have a connection, s", (System.nanoTime() - beganNs) / 1e9);
+        }
         run(instances.subList(0, 1), "LOAD 0");
     }
 
