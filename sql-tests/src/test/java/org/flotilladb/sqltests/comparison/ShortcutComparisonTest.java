@@ -109,6 +109,8 @@ class ShortcutComparisonTest {
 
     private static List<Shortcut> rare(Totals totals) {
         return Stream.of(Shortcut.values())
+                // PlanComparisonTest requires it. To wait for it here would take a third of the time.
+                .filter(shortcut -> shortcut != Shortcut.PLANNED_JOIN)
                 // The campaign also runs on H2 2.5, which searches only for a list in the first column.
                 .filter(shortcut ->
                         shortcut != Shortcut.LIST_OF_LATER_COLUMN || !Constants.FULL_VERSION.startsWith("2.5."))

@@ -211,9 +211,9 @@ public class PlansTest {
         assertWork(db, 110, "SELECT id FROM events WHERE kind = 1 AND actor BETWEEN 7 AND 8");
     }
 
-@Test
-void pageAfterALargeOffsetKeepsTheIndexOfItsOrder() throws SQLException {
- String plan = explain(db, "SELECT * FROM sales ORDER BY sold LIMIT 20 OFFSET 15000");
- assertTrue(plan.contains("BY_DAY"), plan);
-}
+    @Test
+    void pageAfterALargeOffsetKeepsTheIndexOfItsOrder() throws SQLException {
+        String plan = explain(db, "SELECT * FROM sales ORDER BY sold LIMIT 20 OFFSET 15000");
+        assertTrue(plan.contains("BY_DAY"), plan);
+    }
 }

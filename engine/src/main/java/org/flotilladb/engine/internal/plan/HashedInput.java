@@ -117,7 +117,7 @@ final class HashedInput implements RunningCommand.Kept {
         boolean isWholeRecursion = filter.getIndex() instanceof RecursiveIndex recursion
                 && recursion.getQuery() != null
                 && facts.recursions.size() == 1;
-        // A function gets its arguments anew for each search, while the parameters of a view belong to its search.
+        // A function gets new arguments for each search, while the parameters of a view belong to its search.
         boolean hasArguments = filter.getTable() instanceof VirtualTable && !facts.parameters.isEmpty();
         if (facts.isVolatile
                 || !facts.columns.isEmpty()

@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 /**
- * The steps that a database takes before it writes to a place. {@link #of} computes the table "Who may write" of
+ * The steps that a database takes before it writes to a place. {@link #of} computes the table "Admission to a place" of
  * docs/internals/backup-format.md, and {@link PlaceOwnership} carries it out.
  */
 enum Admission {

@@ -105,7 +105,7 @@ final class SettingsStory {
     private final Random random;
     private final Kind kind;
     private final Path root;
-    private final List<String> told = new ArrayList<>();
+    private final List<String> played = new ArrayList<>();
     private final List<Site> running = new ArrayList<>();
     private final List<Path> usedPlaces = new ArrayList<>();
     private final Map<Long, Long> committedMs = new HashMap<>();
@@ -119,7 +119,7 @@ final class SettingsStory {
         this.random = new Random(seed);
         this.kind = kind;
         this.root = root;
-        told.add(kind + " with seed " + seed);
+        played.add(kind + " with seed " + seed);
     }
 
     /** Each round has each step once. */
@@ -140,14 +140,14 @@ final class SettingsStory {
                 }
             }
         } catch (Exception | AssertionError e) {
-            throw new AssertionError(told + ": " + e.getMessage(), e);
+            throw new AssertionError(played + ": " + e.getMessage(), e);
         } finally {
             List.copyOf(running).forEach(this::kill);
         }
     }
 
     private void play(Step step) throws Exception {
-        told.add(step.name());
+        played.add(step.name());
         hasMistake |= step.isMistake();
         commit(production);
         Settings settings = production.settings;
@@ -180,7 +180,7 @@ final class SettingsStory {
 
     /** Ends all other sites, and starts production with a new place. */
     private void repair() throws Exception {
-        told.add("repair");
+        played.add("repair");
         List.copyOf(running).stream().filter(site -> site != production).forEach(this::kill);
         usedPlaces.clear();
         for (OperatedDatabase each : production.process.all()) {
@@ -357,7 +357,7 @@ final class SettingsStory {
         end(production);
         Settings settings = production.settings;
         if (random.nextInt(3) == 0) {
-            told.add("with a new place");
+            played.add("with a new place");
             hasMistake = true;
             settings = settings.at(newPlace());
         }
