@@ -898,6 +898,32 @@ class MergeScenarioTest {
     }
 
     /** Changes the value on this node's disk without a checksum error. */
+    /** No tombstone tells the Store that the target will not come, and the source's range belongs to a new Region. */
+    @Test
+    void sourceIsRemovedAfterTargetPeerThatNeverStarted() {
+        form(SimulationSettings.of(1).withDirected(false), false);
+        SimServer away = follower();
+        Peer first = member(away, target);
+        change(PeerChangeKind.REMOVE, first);
+        await("the target's peer is gone", () -> peer(away, target) == null);
+        cutOff(away);
+        Peer neverStarted = first.toBuilder().setId(5000).build();
+        change(PeerChangeKind.ADD_LEARNER, neverStarted);
+        prepared();
+        await("the merge is committed", this::merged);
+        change(PeerChangeKind.REMOVE, neverStarted);
+        world.await(
+                "it is split",
+                LIMIT_MS,
+                world.clients().get(0).client().split(source.getStart().toByteArray()));
+
+        world.network().healCuts();
+
+        await("the source's peer is gone", () -> peer(away, source) == null);
+        world.servers().forEach(SimServer::compare);
+        assertEquals("1", read(source));
+    }
+
     private void corruptRow(SimServer server, Region region) {
         await("the node has the row", () -> MvccCommands.newest(server.data().written(), key(region)) != null);
         world.damage().corrupted(server.id(), region.getId());

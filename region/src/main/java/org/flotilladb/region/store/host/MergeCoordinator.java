@@ -1,17 +1,22 @@
 package org.flotilladb.region.store.host;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.GroupMessage;
+import org.flotilladb.proto.LocateRequest;
 import org.flotilladb.proto.MergeState;
 import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionPeers;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RegionRoute;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.RaftInvariantException;
@@ -40,6 +45,8 @@ public final class MergeCoordinator implements AdjacentRegions {
     private static final int REQUEST_EVERY_TICKS = 4;
     /** After so many election timeouts the source's leader asks the target to refuse the merge. */
     private static final int TIMEOUT_ELECTIONS = 5;
+
+    private static final int ROUTES_PER_REQUEST = 64;
 
     private final ReplicaRegistry regions;
     private final PlacementConnection cluster;
@@ -337,9 +344,35 @@ public final class MergeCoordinator implements AdjacentRegions {
         boolean member = GroupMembership.peer(last, source.peerId()) != null;
         // If the target has a peer on this Store, or will have one, that peer takes over the rows when it applies the
         // merge.
-        if (!member || (peer(last.getMerging().getTarget().getId()) == null && isTargetRemoved(last))) {
+        boolean lacksTarget = peer(last.getMerging().getTarget().getId()) == null;
+        if (!member || (lacksTarget && isTargetRemoved(last))) {
             removeMergedPeers(source, last);
+        } else if (lacksTarget) {
+            seekTarget(last, ByteString.EMPTY);
         }
+    }
+
+    /**
+     * Asks the Placement Driver whether the target will still come to this Store. A peer that was removed before its first
+     * Raft snapshot leaves no tombstone that would tell. The Region that names the source may start at any key up to that
+     * of the source, because a split leaves the names with the left part.
+     */
+    private void seekTarget(Region source, ByteString from) {
+        LocateRequest.Builder page = LocateRequest.newBuilder().setKey(from).setLimit(ROUTES_PER_REQUEST);
+        cluster.askLeader(PlacementRequest.newBuilder().setLocate(page).build(), response -> {
+            ByteString next = ByteString.EMPTY;
+            for (RegionRoute route : response.getLocate().getRoutesList()) {
+                if (MergeTransitions.names(route.getRegion(), source.getId())) {
+                    removeMergedPeers(route.getRegion());
+                    return;
+                }
+                next = route.getRegion().getEnd();
+            }
+            Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+            if (order.compare(next, from) > 0 && order.compare(next, source.getStart()) <= 0) {
+                seekTarget(source, next);
+            }
+        });
     }
 
     /**
