@@ -33,6 +33,7 @@
     <module>server</module>
     <module>tools</module>
     <module>integrations/console</module>
+    <module>integrations/postgres</module>
     <module>cli</module>
     <module>sql-tests</module>
     <module>packaging/bundle</module>
@@ -74,6 +75,7 @@
     <selenium.version>4.55.0</selenium.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <pgjdbc.version>42.7.13</pgjdbc.version>
     <derby.version>10.16.1.1</derby.version>
     <junit.version>6.1.3</junit.version>
     <archunit.version>1.5.1</archunit.version>
@@ -108,7 +110,7 @@
     <test.processors />
     <test.processorOption />
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets,heaps</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets,heaps,postgres</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>true</spotless.check.skip>
   </properties>
@@ -126,6 +128,7 @@
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-driver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-postgres</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version></dependency>
@@ -148,6 +151,7 @@
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.apache.derby</groupId><artifactId>derby</artifactId><version>${derby.version}</version></dependency>
       <dependency><groupId>org.apache.derby</groupId><artifactId>derbytools</artifactId><version>${derby.version}</version></dependency>
+      <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${pgjdbc.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>${jimfs.version}</version></dependency>

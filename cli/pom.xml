@@ -20,6 +20,7 @@
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-console</artifactId></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-postgres</artifactId></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-tools</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>

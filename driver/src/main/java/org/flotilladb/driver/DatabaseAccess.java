@@ -114,6 +114,11 @@ public final class DatabaseAccess {
         return url.startsWith(JdbcUrl.PREFIX);
     }
 
+    /** Returns the name of the database of a URL. That of a directory is the last part of its path. */
+    public static String databaseName(String url, Properties properties) throws SQLException {
+        return JdbcUrl.parse(url, properties).name();
+    }
+
     /** Returns the addresses {@code HOST:PORT} in the URL of a cluster; empty for other URLs. */
     public static List<String> hosts(String url) throws SQLException {
         return accepts(url) ? JdbcUrl.parse(url, null).advertisedHosts() : List.of();

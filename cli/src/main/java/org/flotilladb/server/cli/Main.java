@@ -38,6 +38,7 @@ public final class Main implements Runnable {
             ServerCommand.class,
             ShellCommand.class,
             ConsoleCommand.class,
+            PostgresCommand.class,
             ImportCommand.class,
             ExportCommand.class,
             ChangesCommand.class,
@@ -227,7 +228,7 @@ public final class Main implements Runnable {
     @Override
     public void run() {
         throw new UsageException(
-                "a command is missing: demo, server, shell, console, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench,"
+                "a command is missing: demo, server, shell, console, postgres, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench,"
                         + " classpath, completion, simulate or history (see 'flotilla --help')");
     }
 

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli;
 
+import java.io.IOException;
+import org.flotilladb.postgres.PostgresPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -168,6 +170,12 @@ final class ServerCommand implements Callable<Integer> {
     private boolean console;
 
     @Option(
+            names = "--postgres",
+            paramLabel = "HOST:PORT",
+            description = "Address for PostgreSQL's clients, such as psql. An address that other machines can reach needs --certs.")
+    private String postgres;
+
+    @Option(
             names = "--replace-lost",
             description =
                     "If the directory is empty but the cluster knows this node, the directory is lost: replace the"
@@ -240,7 +248,7 @@ final class ServerCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Override
-    public Integer call() throws SQLException {
+    public Integer call() throws SQLException, IOException {
         if (!listen.isEmpty()) {
             NodeAddresses.check("--listen", listen);
         } else if (discover.isEmpty()) {
@@ -294,9 +302,12 @@ final class ServerCommand implements Callable<Integer> {
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))
                 .withLostLogAccepted(acceptLostLog)
                 .withLostReplaced(replaceLost);
-        try {
+        ServerDatabases databases = new ServerDatabases();
+        try (PostgresPort port = postgres == null
+                ? null
+                : PostgresCommand.listen("--postgres", postgres, options.security().certificates(), databases)) {
             return ServerMain.run(
-                    options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes), rowCacheBytes);
+                    options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes), rowCacheBytes, databases::nodeStarted);
         } catch (NodeStartException e) {
             throw new UsageException(e.getMessage());
         }

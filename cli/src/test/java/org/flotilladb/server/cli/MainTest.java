@@ -24,6 +24,7 @@ class MainTest {
                 "server",
                 "shell",
                 "console",
+                "postgres",
                 "status",
                 "cluster",
                 "cluster drain",
@@ -109,9 +110,9 @@ class MainTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "''                              | flotilla: a command is missing: demo, server, shell, console, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench, classpath, completion, simulate or history (see 'flotilla --help')",
+                "''                              | flotilla: a command is missing: demo, server, shell, console, postgres, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench, classpath, completion, simulate or history (see 'flotilla --help')",
                 "serve                           | flotilla: there is no command 'serve'; did you mean server? See 'flotilla --help'.",
-                "sail                            | flotilla: there is no command 'sail'; there are demo, server, shell, console, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench, classpath, completion, simulate, history. See 'flotilla --help'.",
+                "sail                            | flotilla: there is no command 'sail'; there are demo, server, shell, console, postgres, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench, classpath, completion, simulate, history. See 'flotilla --help'.",
                 "--verison                       | flotilla: there is no option '--verison'; did you mean --version? See 'flotilla --help'.",
                 "shell jdbc:h2:mem: --comand X   | flotilla: there is no option '--comand'; did you mean --command? See 'flotilla shell --help'.",
                 "shell jdbc:h2:mem: SELECT       | flotilla: 'SELECT' is one argument too many; put -c before SQL and -f before a file, and use quotes for an argument with blanks. See 'flotilla shell --help'.",

@@ -172,7 +172,7 @@ final class NodeServices {
                 store::catalogEpoch,
                 security.initialPassword(),
                 new SystemClock(),
-                parts.scheduler("flotilla-login", 1));
+                parts.scheduler("flotilla-login", 1)).exempting(security.relayedLogins());
     }
 
     /** The named addresses at which this node knows no Store. A node that is alone would otherwise never meet its copies. */

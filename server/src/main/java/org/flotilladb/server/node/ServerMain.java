@@ -29,6 +29,11 @@ public final class ServerMain {
      * @throws NodeStartException if the row cache does not suit it
      */
     public static int run(NodeOptions options, OptionalLong cacheBytes, long rowCacheBytes) {
+        return run(options, cacheBytes, rowCacheBytes, started -> {});
+    }
+
+    /** @param onStart receives the options with the addresses that discovery has found, after each start of the node */
+    public static int run(NodeOptions options, OptionalLong cacheBytes, long rowCacheBytes, Consumer<NodeOptions> onStart) {
         NodeLimits limits = NodeLimits.ofServer(cacheBytes, rowCacheBytes);
         StopSignal stopSignal = new StopSignal();
         ServerNode node = start(options, limits, stopSignal);
@@ -39,6 +44,7 @@ public final class ServerMain {
         AtomicInteger code = new AtomicInteger();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> awaitStop(stopSignal, stopped, code), "flotilla-stop"));
         try {
+            onStart.accept(node.options());
             printAddress(node);
             long startedNs = System.nanoTime();
             stopSignal.await();
@@ -58,6 +64,7 @@ public final class ServerMain {
                 if (hasError) {
                     Mishaps.restarted(node.name());
                 }
+                onStart.accept(node.options());
                 printAddress(node);
                 startedNs = System.nanoTime();
                 stopSignal.await();

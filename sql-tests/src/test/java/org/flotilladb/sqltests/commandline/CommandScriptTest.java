@@ -57,6 +57,8 @@ class CommandScriptTest {
                 "pom.xml",
                 "integrations/console/pom.xml",
                 "integrations/console/src/main/B.java",
+                "integrations/postgres/pom.xml",
+                "integrations/postgres/src/main/C.java",
                 "server/pom.xml",
                 "server/src/main/A.java",
                 "server/src/test/T.java")) {

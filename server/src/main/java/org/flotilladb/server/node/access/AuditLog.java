@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.access;
 
+import java.net.InetAddress;
 import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.AuditResponse;
 import org.flotilladb.proto.Envelope;
@@ -39,6 +40,15 @@ public final class AuditLog {
                 name(event.getDatabase()),
                 event.getSqlState().isEmpty() ? "done" : "failed with " + name(event.getSqlState()),
                 line(event.getStatement(), MAX_STATEMENT_CHARS));
+    }
+
+    /** @param proof for example "password" */
+    public static void loginAccepted(String user, String database, InetAddress address, String proof) {
+        LOG.info("Login: user {}, database {}, from {}, by {}", name(user), name(database), address, proof);
+    }
+
+    public static void loginRejected(String user, String database, InetAddress address, String reason) {
+        LOG.warn("Login rejected: user {}, database {}, from {}: {}", name(user), name(database), address, line(reason, MAX_STATEMENT_CHARS));
     }
 
     static String name(String given) {

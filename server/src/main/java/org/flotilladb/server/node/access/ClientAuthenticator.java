@@ -62,6 +62,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     private final AtomicInteger timeouts = new AtomicInteger();
 
     private LoginSecret secret;
+    private RelayedLogins relayed = new RelayedLogins();
 
     /**
      * @param keySpace the cluster; called on the given thread
@@ -82,6 +83,12 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         this.initialPassword = initialPassword;
         this.thread = thread;
         this.throttle = new LoginThrottle(clock);
+    }
+
+    /** Exempts these logins from the delays. Call it before the first login. */
+    public ClientAuthenticator exempting(RelayedLogins logins) {
+        relayed = logins;
+        return this;
     }
 
     @Override
@@ -132,6 +139,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         private Login first;
         private String database;
         private String user;
+        private boolean isRelayed;
         /** The accounts with the name of the user that the password has not failed for. The client proves it for the first one. */
         private final Deque<Account> accounts = new ArrayDeque<>();
 
@@ -157,7 +165,8 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             user = step.getUser().isEmpty() && certificateName != null
                     ? certificateName
                     : AuditLog.name(step.getUser());
-            Runnable begin = () -> later(throttle.delayMs(address, user), this::begin, answer);
+            isRelayed = relayed.includes(address, database, user);
+            Runnable begin = () -> later(isRelayed ? 0 : throttle.delayMs(address, user), this::begin, answer);
             if (step.getTicket().isEmpty()) {
                 begin.run();
                 return;
@@ -313,14 +322,16 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
 
         private Outcome failed(String reason) {
             accounts.clear();
-            throttle.failed(address, user);
-            AuditLog.LOG.warn("Login rejected: user {}, database {}, from {}: {}", user, database, address, reason);
+            if (!isRelayed) {
+                throttle.failed(address, user);
+            }
+            AuditLog.loginRejected(user, database, address, reason);
             return Outcome.rejected(reason);
         }
 
         private Outcome succeeded(Account account, String proof, Login.Builder last) {
             throttle.succeeded(address, user);
-            AuditLog.LOG.info("Login: user {}, database {}, from {}, by {}", user, database, address, proof);
+            AuditLog.loginAccepted(user, database, address, proof);
             UserIdentity identity =
                     new UserIdentity(database, user, first.getScram().isEmpty());
             return Outcome.accepted(

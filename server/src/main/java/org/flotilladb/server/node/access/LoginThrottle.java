@@ -9,7 +9,7 @@ import org.flotilladb.region.runtime.Clock;
  * Delays the answers to logins after failures: for the user at an address, and for the address as a whole. Other addresses are not delayed.
  * Otherwise an attacker could lock out a user. Safe for use by many threads.
  */
-final class LoginThrottle {
+public final class LoginThrottle {
     private static final int MAX_ENTRIES = 10_000;
     private static final int FREE_FAILURES = 3;
     private static final long FIRST_DELAY_MS = 250;
@@ -26,12 +26,12 @@ final class LoginThrottle {
 
     private record UserAt(InetAddress address, String user) {}
 
-    LoginThrottle(Clock clock) {
+    public LoginThrottle(Clock clock) {
         this.clock = clock;
     }
 
     /** How long to wait before a login is answered. */
-    synchronized long delayMs(InetAddress address, String user) {
+    public synchronized long delayMs(InetAddress address, String user) {
         return Math.max(delayMs(address), delayMs(new UserAt(address, user)));
     }
 
@@ -44,7 +44,7 @@ final class LoginThrottle {
         return Math.min(MAX_DELAY_MS, FIRST_DELAY_MS << doublings);
     }
 
-    synchronized void failed(InetAddress address, String user) {
+    public synchronized void failed(InetAddress address, String user) {
         add(address);
         add(new UserAt(address, user));
     }
@@ -58,7 +58,7 @@ final class LoginThrottle {
     }
 
     /** Other users at the address may still be delayed. */
-    synchronized void succeeded(InetAddress address, String user) {
+    public synchronized void succeeded(InetAddress address, String user) {
         failures.remove(new UserAt(address, user));
     }
 

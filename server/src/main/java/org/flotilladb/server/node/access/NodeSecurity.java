@@ -21,8 +21,10 @@ public final class NodeSecurity {
     private final TlsCertificates certificates;
     private final boolean insecure;
     private final String initialPassword;
+    private final RelayedLogins relayedLogins;
 
-    private NodeSecurity(TlsCertificates certificates, boolean insecure, String initialPassword) {
+    private NodeSecurity(TlsCertificates certificates, boolean insecure, String initialPassword, RelayedLogins relayedLogins) {
+        this.relayedLogins = relayedLogins;
         this.certificates = certificates;
         this.insecure = insecure;
         this.initialPassword = initialPassword;
@@ -42,7 +44,7 @@ public final class NodeSecurity {
             return new NodeSecurity(
                     directory == null ? null : new TlsCertificates(CertificateFiles.ofNode(directory)),
                     insecure,
-                    initialPassword);
+                    initialPassword, new RelayedLogins());
         } catch (CertificateException e) {
             throw new NodeStartException(e.getMessage());
         }
@@ -56,7 +58,7 @@ public final class NodeSecurity {
     public NodeSecurity withClusterNames(List<String> addresses) {
         return certificates == null || addresses.isEmpty()
                 ? this
-                : new NodeSecurity(new TlsCertificates(certificates.files(), addresses), insecure, initialPassword);
+                : new NodeSecurity(new TlsCertificates(certificates.files(), addresses), insecure, initialPassword, relayedLogins);
     }
 
     /** Checks whether the node may listen on an address. */
@@ -97,6 +99,10 @@ public final class NodeSecurity {
     /** Null without certificates. */
     public TlsCertificates certificates() {
         return certificates;
+    }
+
+    public RelayedLogins relayedLogins() {
+        return relayedLogins;
     }
 
     /** The password of the initial administrator; null if none was given. */

@@ -49,7 +49,7 @@ public record ListenAddress(String listen, String advertise) {
                 : local;
     }
 
-    private static boolean isLocal(InetAddress address) {
+    public static boolean isLocal(InetAddress address) {
         try {
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {

@@ -1,0 +1,58 @@
+package org.flotilladb.postgres.sql;
+
+import java.util.stream.IntStream;
+import java.util.Set;
+
+/** What the first words of a statement say about it. */
+public enum StatementKind {
+    /** Returns rows. It may also write, see {@link #changesRows}. */
+    QUERY,
+    /** Changes rows, and returns their count. */
+    CHANGE,
+    /** Calls a function, which may have any effect. */
+    CALL,
+    /** DDL and all else. It may commit the open transaction. */
+    DEFINITION;
+
+    private static final Set<String> QUERIES = Set.of("SELECT", "WITH", "VALUES", "TABLE", "(", "EXPLAIN", "SHOW");
+    private static final Set<String> CHANGES = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
+    private static final Set<String> DELTA_TABLES = Set.of("FINAL", "NEW", "OLD");
+    private static final Set<String> OBJECTS =
+            Set.of("TABLE", "INDEX", "VIEW", "SCHEMA", "SEQUENCE", "DOMAIN", "ROLE", "USER", "CONSTANT", "SYNONYM", "TRIGGER");
+
+    public static StatementKind of(TokenList tokens) {
+        if (tokens.isIn(0, QUERIES)) {
+            return QUERY;
+        }
+        return tokens.isIn(0, CHANGES) ? CHANGE : tokens.is(0, "CALL") ? CALL : DEFINITION;
+    }
+
+    /** Whether the statement is or contains an INSERT, UPDATE, DELETE or MERGE. */
+    public static boolean changesRows(TokenList tokens) {
+        boolean hasInner = tokens.is(0, "WITH") || tokens.is(0, "EXPLAIN", "ANALYZE");
+        int inner = hasInner ? tokens.find(0, CHANGES) : 0;
+        return (tokens.isIn(inner, CHANGES) && !tokens.is(inner + 1, "("))
+                || IntStream.range(0, tokens.size())
+                        .anyMatch(i -> tokens.is(i + 1, "TABLE", "(") && tokens.isIn(i, DELTA_TABLES));
+    }
+
+    /** Whether a read-only transaction may run the statement. */
+    public static boolean onlyReads(TokenList tokens) {
+        return of(tokens) == QUERY
+                && !changesRows(tokens)
+                && !tokens.has("FOR", "UPDATE")
+                && !tokens.has("NEXT", "VALUE", "FOR")
+                && !tokens.has("NEXTVAL");
+    }
+
+    /** The words with which PostgreSQL reports the end of the statement, without the count. */
+    public static String tag(TokenList tokens) {
+        String verb = tokens.at(0).upper();
+        return switch (verb) {
+            case "INSERT", "REPLACE" -> "INSERT 0";
+            case "TRUNCATE" -> "TRUNCATE TABLE";
+            case "CREATE", "ALTER", "DROP" -> (verb + " " + tokens.at(tokens.find(1, OBJECTS)).upper()).strip();
+            default -> verb;
+        };
+    }
+}
