@@ -1,30 +1,30 @@
 package org.flotilladb.server.cli;
 
-import java.util.concurrent.Callable;
-import org.flotilladb.proto.tls.CertificateException;
-import org.flotilladb.proto.tls.CertificateFiles;
-import org.flotilladb.server.cli.common.CliException;
-import picocli.CommandLine.Command;
-import java.sql.Connection;
-import java.util.concurrent.CountDownLatch;
-import org.flotilladb.driver.DatabaseAccess;
-import java.util.HashMap;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.List;
-import org.flotilladb.server.node.join.ListenAddress;
-import java.util.Map;
-import org.flotilladb.server.cli.connect.NodeAddresses;
-import org.flotilladb.server.node.join.NodeStartException;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.postgres.PortDatabases;
 import org.flotilladb.postgres.PostgresPort;
-import java.util.Properties;
-import java.sql.SQLException;
+import org.flotilladb.proto.tls.CertificateException;
+import org.flotilladb.proto.tls.CertificateFiles;
 import org.flotilladb.proto.tls.TlsCertificates;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.NodeAddresses;
+import org.flotilladb.server.node.join.ListenAddress;
+import org.flotilladb.server.node.join.NodeStartException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** The command {@code postgres} serves one database to PostgreSQL's clients until the process ends. */
 @Command(name = "postgres", description = "Serve a database to PostgreSQL's clients, such as psql, Python and Node.")
@@ -38,20 +38,23 @@ final class PostgresCommand implements Callable<Integer> {
     @Option(
             names = "--listen",
             paramLabel = "HOST:PORT",
-            description = "Address for the clients (default: 127.0.0.1:5432). An address that other machines can reach needs --certs.")
+            description =
+                    "Address for the clients (default: 127.0.0.1:5432). An address that other machines can reach needs --certs.")
     private String listen = "127.0.0.1:5432";
 
     @Option(
             names = "--certs",
             paramLabel = "DIR",
-            description = "Directory with ca.crt, node.crt and node.key, with which the port offers TLS to its clients.")
+            description =
+                    "Directory with ca.crt, node.crt and node.key, with which the port offers TLS to its clients.")
     private Path certificates;
 
     @Option(names = "--ca", paramLabel = "FILE", description = "The ca.crt of a cluster with TLS.")
     private Path authority;
 
     /** The one database of a URL. */
-    private record UrlDatabase(String url, String name, Map<String, String> settings, boolean runAtNodes) implements PortDatabases {
+    private record UrlDatabase(String url, String name, Map<String, String> settings, boolean runAtNodes)
+            implements PortDatabases {
         @Override
         public Connection connect(String database, String user, String password) throws SQLException {
             if (!database.equals(name)) {
@@ -84,16 +87,19 @@ final class PostgresCommand implements Callable<Integer> {
         }
         for (String key : REFUSED_SETTINGS) {
             if (!DatabaseAccess.setting(url, key).isEmpty()) {
-                throw new UsageException("remove " + key + " from the URL: each client logs in with its own user and password");
+                throw new UsageException(
+                        "remove " + key + " from the URL: each client logs in with its own user and password");
             }
         }
-        Map<String, String> settings = new HashMap<>(isCluster ? Map.of("SQL_AT", "NODE") : Map.of("AUTO_SERVER", "TRUE"));
+        Map<String, String> settings =
+                new HashMap<>(isCluster ? Map.of("SQL_AT", "NODE") : Map.of("AUTO_SERVER", "TRUE"));
         settings.put("IFEXISTS", "TRUE");
         if (authority != null) {
             settings.put("CA", authority.toString());
         }
         if (DatabaseAccess.newDirectory(url, null).isPresent()) {
-            throw new CliException("there is no database at " + url + ": create it and a user first, with ./flotilla shell");
+            throw new CliException(
+                    "there is no database at " + url + ": create it and a user first, with ./flotilla shell");
         }
         Properties checked = new Properties();
         checked.putAll(settings);
@@ -120,16 +126,21 @@ final class PostgresCommand implements Callable<Integer> {
             InetSocketAddress socket = ListenAddress.socket(option, address);
             if (certificates == null && !socket.getAddress().isLoopbackAddress()) {
                 throw new UsageException("other machines can reach " + option + " " + address
-                        + ", so passwords need TLS: add --certs, or use a loopback address such as 127.0.0.1:" + socket.getPort());
+                        + ", so passwords need TLS: add --certs, or use a loopback address such as 127.0.0.1:"
+                        + socket.getPort());
             }
-            PostgresPort port = new PostgresPort(socket, certificates == null ? null : certificates::serverContext, databases);
-            System.out.println("PostgreSQL's clients can connect to " + address + (certificates == null ? "" : " with TLS"));
+            PostgresPort port =
+                    new PostgresPort(socket, certificates == null ? null : certificates::serverContext, databases);
+            System.out.println(
+                    "PostgreSQL's clients can connect to " + address + (certificates == null ? "" : " with TLS"));
             return port;
         } catch (NodeStartException e) {
             throw new UsageException(e.getMessage());
         } catch (IOException e) {
             throw new CliException(
-                    "cannot listen on " + address + " (" + e.getMessage() + "): stop the other process or choose another " + option, e);
+                    "cannot listen on " + address + " (" + e.getMessage()
+                            + "): stop the other process or choose another " + option,
+                    e);
         }
     }
 }

@@ -1,7 +1,6 @@
 package org.flotilladb.server.cli;
 
 import java.io.IOException;
-import org.flotilladb.postgres.PostgresPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -14,6 +13,7 @@ import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.postgres.PostgresPort;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.cli.common.CliException;
@@ -172,7 +172,8 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--postgres",
             paramLabel = "HOST:PORT",
-            description = "Address for PostgreSQL's clients, such as psql. An address that other machines can reach needs --certs.")
+            description =
+                    "Address for PostgreSQL's clients, such as psql. An address that other machines can reach needs --certs.")
     private String postgres;
 
     @Option(
@@ -305,9 +306,13 @@ final class ServerCommand implements Callable<Integer> {
         ServerDatabases databases = new ServerDatabases();
         try (PostgresPort port = postgres == null
                 ? null
-                : PostgresCommand.listen("--postgres", postgres, options.security().certificates(), databases)) {
+                : PostgresCommand.listen(
+                        "--postgres", postgres, options.security().certificates(), databases)) {
             return ServerMain.run(
-                    options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes), rowCacheBytes, databases::nodeStarted);
+                    options,
+                    cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes),
+                    rowCacheBytes,
+                    databases::nodeStarted);
         } catch (NodeStartException e) {
             throw new UsageException(e.getMessage());
         }

@@ -1,13 +1,13 @@
 package org.flotilladb.server.cli;
 
 import java.sql.Connection;
-import org.flotilladb.driver.DatabaseAccess;
-import java.util.Map;
-import org.flotilladb.server.node.NodeOptions;
-import org.flotilladb.postgres.PortDatabases;
-import java.util.Properties;
 import java.sql.SQLException;
+import java.util.Map;
+import java.util.Properties;
+import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.postgres.PortDatabases;
 import org.flotilladb.proto.tls.TlsCertificates;
+import org.flotilladb.server.node.NodeOptions;
 
 /** The databases behind {@code server --postgres}. The port connects to its node like any client. Safe for use by many threads. */
 final class ServerDatabases implements PortDatabases {

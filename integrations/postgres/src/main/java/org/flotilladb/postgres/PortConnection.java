@@ -1,26 +1,26 @@
 package org.flotilladb.postgres;
 
-import org.flotilladb.postgres.wire.ClientMessage;
-import org.flotilladb.postgres.session.ClientSession;
-import java.sql.Connection;
-import org.flotilladb.postgres.session.ErrorTranslation;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.net.Socket;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.flotilladb.postgres.session.ClientSession;
+import org.flotilladb.postgres.session.ErrorTranslation;
+import org.flotilladb.postgres.session.SessionLogin;
+import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.MessageInput;
 import org.flotilladb.postgres.wire.MessageOutput;
-import org.jspecify.annotations.Nullable;
-import java.io.OutputStream;
 import org.flotilladb.postgres.wire.PgException;
-import java.sql.SQLException;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocket;
-import java.security.SecureRandom;
-import org.flotilladb.postgres.session.SessionLogin;
-import java.net.Socket;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The socket of one client, from TLS and login to its end. {@link #run} has a thread of its own, and the other methods are for any thread. */
 final class PortConnection {
@@ -107,7 +107,8 @@ final class PortConnection {
     private void answerEncryption(@Nullable SSLContext context) throws IOException, PgException {
         // Such bytes could come from a third party, and must not count as encrypted.
         if (in.hasBufferedBytes()) {
-            throw new PgException("08P01", "the client has sent data before the response to its request for encryption");
+            throw new PgException(
+                    "08P01", "the client has sent data before the response to its request for encryption");
         }
         socket.getOutputStream().write(context == null ? 'N' : 'S');
         if (context != null) {
@@ -122,11 +123,15 @@ final class PortConnection {
 
     private StartupRequest startup(ClientMessage message, int minorVersion) throws IOException, PgException {
         if (port.requiresTls() && !isEncrypted()) {
-            throw new PgException("28000", "this port requires TLS: connect with sslmode=verify-full, and the cluster's ca.crt as sslrootcert");
+            throw new PgException(
+                    "28000",
+                    "this port requires TLS: connect with sslmode=verify-full, and the cluster's ca.crt as sslrootcert");
         }
         StartupRequest request = StartupRequest.read(message);
         if (minorVersion > 0 || !request.extensions().isEmpty()) {
-            MessageBody known = new MessageBody().int32(MAJOR_VERSION << Short.SIZE).int32(request.extensions().size());
+            MessageBody known = new MessageBody()
+                    .int32(MAJOR_VERSION << Short.SIZE)
+                    .int32(request.extensions().size());
             request.extensions().forEach(known::string);
             out.send('v', known);
         }
@@ -148,7 +153,9 @@ final class PortConnection {
             try (ClientSession opened = new ClientSession(login, in, out, memory, port.catalogLimits)) {
                 session = opened;
                 out.send('R', new MessageBody().int32(0));
-                out.send('K', new MessageBody().int32((int) (key >>> Integer.SIZE)).int32((int) key));
+                out.send(
+                        'K',
+                        new MessageBody().int32((int) (key >>> Integer.SIZE)).int32((int) key));
                 opened.serve();
             }
         } finally {
@@ -176,7 +183,8 @@ final class PortConnection {
     /** Called at intervals, because a socket has no limit for the time of a write, or for that of several reads. */
     void check() {
         ClientSession running = session;
-        if ((hasDeadline && System.nanoTime() - deadlineNs > 0) || out.stalledNs() > port.limits.write().toNanos()) {
+        if ((hasDeadline && System.nanoTime() - deadlineNs > 0)
+                || out.stalledNs() > port.limits.write().toNanos()) {
             abort();
         } else if (running != null) {
             running.repeatCancellation();

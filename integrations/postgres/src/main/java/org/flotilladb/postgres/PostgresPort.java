@@ -1,27 +1,27 @@
 package org.flotilladb.postgres;
 
-import java.util.concurrent.atomic.AtomicLong;
-import org.flotilladb.postgres.catalog.CatalogLimits;
-import java.util.concurrent.ConcurrentHashMap;
-import java.time.Duration;
-import java.util.HashSet;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.flotilladb.base.threads.Workers;
+import org.flotilladb.postgres.catalog.CatalogLimits;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.MessageOutput;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import org.flotilladb.postgres.wire.PgException;
-import javax.net.ssl.SSLContext;
-import java.net.ServerSocket;
-import java.util.Set;
-import java.net.Socket;
-import java.util.function.Supplier;
-import java.io.UncheckedIOException;
-import org.flotilladb.base.threads.Workers;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A port at which PostgreSQL's clients run Flotilla's SQL. Each connection has a thread and a JDBC connection. Safe for use by many threads. */
 public final class PostgresPort implements AutoCloseable {
@@ -39,7 +39,11 @@ public final class PostgresPort implements AutoCloseable {
      * @param memoryBytes what the messages, statements and portals of all clients may take
      */
     record Limits(int sessions, Duration login, Duration write, long memoryBytes) {
-        static final Limits DEFAULT = new Limits(100, Duration.ofSeconds(10), Duration.ofSeconds(30), Runtime.getRuntime().maxMemory() / 4);
+        static final Limits DEFAULT = new Limits(
+                100,
+                Duration.ofSeconds(10),
+                Duration.ofSeconds(30),
+                Runtime.getRuntime().maxMemory() / 4);
     }
 
     final Limits limits;
@@ -61,11 +65,13 @@ public final class PostgresPort implements AutoCloseable {
      * @param tls returns the present certificate of the port; null for a port without TLS
      * @throws IllegalArgumentException if other machines can reach the address, and the port has no certificate
      */
-    public PostgresPort(InetSocketAddress address, @Nullable Supplier<SSLContext> tls, PortDatabases databases) throws IOException {
+    public PostgresPort(InetSocketAddress address, @Nullable Supplier<SSLContext> tls, PortDatabases databases)
+            throws IOException {
         this(address, tls, databases, Limits.DEFAULT);
     }
 
-    PostgresPort(InetSocketAddress address, @Nullable Supplier<SSLContext> tls, PortDatabases databases, Limits limits) throws IOException {
+    PostgresPort(InetSocketAddress address, @Nullable Supplier<SSLContext> tls, PortDatabases databases, Limits limits)
+            throws IOException {
         if (tls == null && !address.getAddress().isLoopbackAddress()) {
             throw new IllegalArgumentException("A port that other machines can reach needs a certificate: " + address);
         }
@@ -133,7 +139,9 @@ public final class PostgresPort implements AutoCloseable {
 
     /** Connections without a login have their own limit. So they cannot end a session, and a full port still takes requests to cancel. */
     private synchronized boolean hasRoomFor(InetAddress address) {
-        long ofAddress = connections.stream().filter(each -> each.address.equals(address) && !sessions.contains(each)).count();
+        long ofAddress = connections.stream()
+                .filter(each -> each.address.equals(address) && !sessions.contains(each))
+                .count();
         return ofAddress < limits.sessions() && connections.size() - sessions.size() < 2 * limits.sessions();
     }
 
@@ -149,14 +157,17 @@ public final class PostgresPort implements AutoCloseable {
     }
 
     private PgException tooMany() {
-        return PgException.fatal("53300", "the port has its limit of " + limits.sessions() + " connections: close some, or use a smaller pool");
+        return PgException.fatal(
+                "53300",
+                "the port has its limit of " + limits.sessions() + " connections: close some, or use a smaller pool");
     }
 
     void cancel(long key) {
         connections.stream().filter(each -> each.key == key).forEach(PortConnection::cancel);
     }
 
-    @Nullable SSLContext tlsContext() {
+    @Nullable
+    SSLContext tlsContext() {
         return tls == null ? null : tls.get();
     }
 

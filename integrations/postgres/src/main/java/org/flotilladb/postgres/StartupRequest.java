@@ -1,13 +1,13 @@
 package org.flotilladb.postgres;
 
 import java.util.ArrayList;
-import org.flotilladb.postgres.wire.ClientMessage;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.PgException;
 
 /**
@@ -41,8 +41,11 @@ record StartupRequest(String user, String database, Map<String, String> settings
         if (user.isBlank() || user.length() > MAX_NAME_CHARS) {
             throw new PgException("28000", "the login needs the name of a user");
         }
-        if (database.length() > MAX_NAME_CHARS || !database.equals(database.strip()) || URL_SYNTAX.matcher(database).find()) {
-            throw new PgException("3D000", PgException.quote(database) + " is no name of a database: use one such as main");
+        if (database.length() > MAX_NAME_CHARS
+                || !database.equals(database.strip())
+                || URL_SYNTAX.matcher(database).find()) {
+            throw new PgException(
+                    "3D000", PgException.quote(database) + " is no name of a database: use one such as main");
         }
         addOptions(Objects.requireNonNullElse(settings.remove("options"), ""), settings);
         return new StartupRequest(user, database, settings, extensions);
@@ -50,11 +53,15 @@ record StartupRequest(String user, String database, Map<String, String> settings
 
     private static void addOptions(String options, Map<String, String> settings) throws PgException {
         for (Matcher word = WORD.matcher(options); word.find(); ) {
-            String[] option = word.group().replaceAll("(?s)\\\\(.)", "$1").replaceFirst("^(-c|--)", "").split("=", 2);
+            String[] option = word.group()
+                    .replaceAll("(?s)\\\\(.)", "$1")
+                    .replaceFirst("^(-c|--)", "")
+                    .split("=", 2);
             if (option.length == 2) {
                 settings.putIfAbsent(option[0].replace('-', '_'), option[1]);
             } else if (!option[0].isEmpty()) {
-                throw new PgException("42601", "the option " + PgException.quote(word.group()) + " is invalid: write -c NAME=VALUE");
+                throw new PgException(
+                        "42601", "the option " + PgException.quote(word.group()) + " is invalid: write -c NAME=VALUE");
             }
         }
     }

@@ -168,11 +168,12 @@ final class NodeServices {
     /** Checks logins with the catalog, which this node reads like any client. */
     private ClientAuthenticator authenticator() {
         return new ClientAuthenticator(
-                keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS),
-                store::catalogEpoch,
-                security.initialPassword(),
-                new SystemClock(),
-                parts.scheduler("flotilla-login", 1)).exempting(security.relayedLogins());
+                        keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS),
+                        store::catalogEpoch,
+                        security.initialPassword(),
+                        new SystemClock(),
+                        parts.scheduler("flotilla-login", 1))
+                .exempting(security.relayedLogins());
     }
 
     /** The named addresses at which this node knows no Store. A node that is alone would otherwise never meet its copies. */

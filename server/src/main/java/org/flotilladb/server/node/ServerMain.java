@@ -33,7 +33,8 @@ public final class ServerMain {
     }
 
     /** @param onStart receives the options with the addresses that discovery has found, after each start of the node */
-    public static int run(NodeOptions options, OptionalLong cacheBytes, long rowCacheBytes, Consumer<NodeOptions> onStart) {
+    public static int run(
+            NodeOptions options, OptionalLong cacheBytes, long rowCacheBytes, Consumer<NodeOptions> onStart) {
         NodeLimits limits = NodeLimits.ofServer(cacheBytes, rowCacheBytes);
         StopSignal stopSignal = new StopSignal();
         ServerNode node = start(options, limits, stopSignal);

@@ -1,19 +1,19 @@
 package org.flotilladb.postgres.catalog;
 
-import java.util.Arrays;
-import java.util.Collections;
 import java.sql.Connection;
-import org.h2.jdbc.JdbcConnection;
-import java.util.List;
-import java.util.Map;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.flotilladb.postgres.sql.NameRules;
-import org.jspecify.annotations.Nullable;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.value.WireType;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.h2.jdbc.JdbcConnection;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The catalog of one connection, as a database of H2 in memory. Queries run there as a user with only SELECT, which can neither read
@@ -35,15 +35,21 @@ public final class CatalogDatabase implements AutoCloseable {
         this.memory = memory;
         // Other code in this process could reach the database by its name, so the name and the passwords are random.
         String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DATABASE_TO_LOWER=TRUE";
-        owner = connect(url + ";DB_CLOSE_ON_EXIT=FALSE;DEFAULT_NULL_ORDERING=HIGH", "owner", UUID.randomUUID().toString());
+        owner = connect(
+                url + ";DB_CLOSE_ON_EXIT=FALSE;DEFAULT_NULL_ORDERING=HIGH",
+                "owner",
+                UUID.randomUUID().toString());
         try (Statement setup = owner.createStatement()) {
             String password = UUID.randomUUID().toString();
             setup.execute("RUNSCRIPT FROM 'classpath:/org/flotilladb/postgres/catalog/catalog.sql'");
             for (Map.Entry<String, String> function : CatalogFunctions.METHODS.entrySet()) {
-                setup.execute("CREATE ALIAS " + function.getKey() + " FOR '" + CatalogFunctions.class.getName() + "." + function.getValue() + "'");
+                setup.execute("CREATE ALIAS " + function.getKey() + " FOR '" + CatalogFunctions.class.getName() + "."
+                        + function.getValue() + "'");
             }
             setup.execute("CREATE USER reader PASSWORD '" + password + "'; GRANT SELECT ON SCHEMA public TO reader");
-            replace("pg_type", WireType.all().stream().map(CatalogDatabase::typeRow).toList());
+            replace(
+                    "pg_type",
+                    WireType.all().stream().map(CatalogDatabase::typeRow).toList());
             reader = connect(url, "reader", password);
         } catch (SQLException | RuntimeException e) {
             owner.close();
@@ -57,7 +63,12 @@ public final class CatalogDatabase implements AutoCloseable {
 
     private static List<@Nullable Object> typeRow(WireType type) {
         int other = new WireType(type.element(), !type.isArray()).oid();
-        return Arrays.asList(type.oid(), type.catalogName(), type.isArray() ? 0 : other, type.isArray() ? other : 0);
+        return Arrays.asList(
+                type.oid(),
+                type.catalogName(),
+                type.isArray() ? 0 : other,
+                type.isArray() ? other : 0,
+                type.isArray() ? "pg_catalog.array_in" : "");
     }
 
     /** The connection for the queries of the client. */
@@ -70,7 +81,8 @@ public final class CatalogDatabase implements AutoCloseable {
      *
      * @param searchPath the schemas whose tables need no qualifier, as the client sees their names
      */
-    public void refresh(Connection session, NameRules rules, String database, List<String> searchPath) throws SQLException {
+    public void refresh(Connection session, NameRules rules, String database, List<String> searchPath)
+            throws SQLException {
         long beforeBytes = memory.borrowedBytes();
         CatalogRows earlier = loaded;
         CatalogRows rows = earlier == null
@@ -88,7 +100,11 @@ public final class CatalogDatabase implements AutoCloseable {
                 replace(table.getKey(), table.getValue());
             }
         }
-        replace("port_path", searchPath.stream().map(name -> Collections.<@Nullable Object>singletonList(name)).toList());
+        replace(
+                "port_path",
+                searchPath.stream()
+                        .map(name -> Collections.<@Nullable Object>singletonList(name))
+                        .toList());
         loaded = rows;
     }
 

@@ -1,13 +1,16 @@
 package org.flotilladb.postgres.catalog;
 
 import java.sql.Connection;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.flotilladb.postgres.value.WireType;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** The functions of PostgreSQL's catalog. H2 calls them by reflection, with the connection of the query. */
 public final class CatalogFunctions {
@@ -21,6 +24,7 @@ public final class CatalogFunctions {
             Map.entry("pg_get_userbyid", "owner"),
             Map.entry("pg_table_is_visible", "isVisible"),
             Map.entry("pg_partition_ancestors", "ancestors"),
+            Map.entry("current_schemas", "schemas"),
             Map.entry("port_class_name", "className"),
             Map.entry("port_class_oid", "classOid"));
 
@@ -35,7 +39,8 @@ public final class CatalogFunctions {
 
     public static @Nullable Long typeOid(@Nullable String name) {
         return WireType.all().stream()
-                .filter(type -> type.catalogName().equals(name) || type.sqlName(-1).equals(name))
+                .filter(type ->
+                        type.catalogName().equals(name) || type.sqlName(-1).equals(name))
                 .map(type -> (long) type.oid())
                 .findFirst()
                 .orElse(null);
@@ -46,13 +51,15 @@ public final class CatalogFunctions {
     }
 
     /** @param column 0 for the whole index */
-    public static @Nullable String indexDefinition(Connection catalog, long oid, int column, boolean isPretty) throws SQLException {
+    public static @Nullable String indexDefinition(Connection catalog, long oid, int column, boolean isPretty)
+            throws SQLException {
         return column == 0
                 ? value(catalog, "SELECT port_definition FROM pg_index WHERE indexrelid = ?", oid)
                 : value(catalog, "SELECT attname FROM pg_attribute WHERE attrelid = ? AND attnum = ?", oid, column);
     }
 
-    public static @Nullable String constraintDefinition(Connection catalog, long oid, boolean isPretty) throws SQLException {
+    public static @Nullable String constraintDefinition(Connection catalog, long oid, boolean isPretty)
+            throws SQLException {
         return value(catalog, "SELECT port_definition FROM pg_constraint WHERE oid = ?", oid);
     }
 
@@ -63,6 +70,17 @@ public final class CatalogFunctions {
 
     public static boolean isVisible(Connection catalog, long oid) throws SQLException {
         return value(catalog, "SELECT 1" + CLASSES + "c.oid = ? AND n.nspname IN (TABLE port_path)", oid) != null;
+    }
+
+    public static String[] schemas(Connection catalog, boolean withImplicit) throws SQLException {
+        List<String> names = new ArrayList<>(withImplicit ? List.of("pg_catalog") : List.of());
+        try (Statement query = catalog.createStatement();
+                ResultSet path = query.executeQuery("TABLE port_path")) {
+            while (path.next()) {
+                names.add(path.getString(1));
+            }
+        }
+        return names.toArray(String[]::new);
     }
 
     /** No table has partitions. */
@@ -80,7 +98,8 @@ public final class CatalogFunctions {
                 ? name
                 : value(
                         catalog,
-                        "SELECT c.oid" + CLASSES + "n.nspname || '.' || c.relname = ?1 OR c.relname = ?1 AND n.nspname IN (TABLE port_path)",
+                        "SELECT c.oid" + CLASSES
+                                + "n.nspname || '.' || c.relname = ?1 OR c.relname = ?1 AND n.nspname IN (TABLE port_path)",
                         name);
         if (oid == null) {
             throw new PgException("42P01", "there is no table " + PgException.quote(name));

@@ -1,15 +1,15 @@
 package org.flotilladb.postgres.catalog;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.util.concurrent.Semaphore;
 import java.sql.Statement;
-import com.sun.management.ThreadMXBean;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.base.threads.Workers;
+import org.flotilladb.postgres.wire.PgException;
 
 /** Limits the time and memory of the catalog's queries at one port. Safe for use by many threads. */
 public final class CatalogLimits {
@@ -19,7 +19,8 @@ public final class CatalogLimits {
     private static final long CHECK_NS = 10_000_000;
 
     /** The JVM tells what a thread has allocated, but not what it still holds. */
-    private static final long MAX_ALLOCATED_BYTES = Math.min(512 << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long MAX_ALLOCATED_BYTES =
+            Math.min(512 << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private final Semaphore running = new Semaphore(MAX_RUNNING, true);
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -48,7 +49,9 @@ public final class CatalogLimits {
                 query.execute();
                 return threads.getThreadAllocatedBytes(thread) - beforeBytes;
             } catch (SQLException e) {
-                throw isTooLarge.get() ? new PgException("53200", "a query of the catalog needs too much memory: add conditions") : e;
+                throw isTooLarge.get()
+                        ? new PgException("53200", "a query of the catalog needs too much memory: add conditions")
+                        : e;
             } finally {
                 watch.cancel();
             }

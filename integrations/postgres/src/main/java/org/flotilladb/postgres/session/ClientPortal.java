@@ -1,20 +1,20 @@
 package org.flotilladb.postgres.session;
 
-import org.flotilladb.postgres.value.BinaryFormat;
-import java.util.BitSet;
 import java.io.IOException;
+import java.sql.SQLException;
+import java.time.ZoneId;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
+import org.flotilladb.postgres.value.BinaryFormat;
+import org.flotilladb.postgres.value.ResultColumn;
+import org.flotilladb.postgres.value.TextFormat;
+import org.flotilladb.postgres.value.WireType;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.MessageOutput;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import org.flotilladb.postgres.wire.PgException;
-import org.flotilladb.postgres.value.ResultColumn;
-import java.sql.SQLException;
-import org.flotilladb.postgres.value.TextFormat;
-import org.flotilladb.postgres.value.WireType;
-import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
 
 /** A statement with its parameters, whose rows the client fetches at once or in parts. Used by the thread of its connection. */
 final class ClientPortal {
@@ -46,7 +46,11 @@ final class ClientPortal {
             ResultColumn column = columns.get(i);
             // Without the number of a table, drivers ask the catalog for no more.
             description.string(column.name()).int32(0).int16(0);
-            description.int32(column.type().oid()).int16(column.type().sizeBytes()).int32(column.modifier()).int16(binary.get(i) ? 1 : 0);
+            description
+                    .int32(column.type().oid())
+                    .int16(column.type().sizeBytes())
+                    .int32(column.modifier())
+                    .int16(binary.get(i) ? 1 : 0);
         }
         out.send('T', description);
     }
@@ -68,7 +72,8 @@ final class ClientPortal {
      *
      * @param maxRows 0 for all
      */
-    @Nullable String send(int maxRows, StatementPlanner session, MessageOutput out) throws SQLException, IOException {
+    @Nullable
+    String send(int maxRows, StatementPlanner session, MessageOutput out) throws SQLException, IOException {
         StatementPlan.Outcome result = Objects.requireNonNull(outcome);
         List<ResultColumn> columns = Objects.requireNonNullElse(plan.columns(), List.of());
         long beforeBytes = memory.borrowedBytes();
@@ -97,6 +102,7 @@ final class ClientPortal {
             WireType type = columns.get(i).type();
             if (row[i] != null) {
                 values[i] = binary.get(i) ? BinaryFormat.encode(type, row[i]) : TextFormat.encode(type, row[i], zone);
+                memory.borrow(values[i].length);
             }
         }
         return values;

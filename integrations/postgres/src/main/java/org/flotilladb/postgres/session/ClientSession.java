@@ -1,24 +1,24 @@
 package org.flotilladb.postgres.session;
 
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import org.flotilladb.postgres.catalog.CatalogLimits;
-import org.flotilladb.postgres.wire.ClientMessage;
-import java.sql.Connection;
-import java.io.IOException;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Objects;
+import org.flotilladb.postgres.catalog.CatalogLimits;
+import org.flotilladb.postgres.sql.TokenList;
+import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.MessageInput;
 import org.flotilladb.postgres.wire.MessageOutput;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import org.flotilladb.postgres.wire.PgException;
-import java.sql.SQLException;
-import org.flotilladb.postgres.sql.TokenList;
-import org.flotilladb.postgres.sql.TypedSql;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Answers the messages of a client that has logged in. It runs on one thread, and any other may call the methods that cancel. */
 public final class ClientSession implements AutoCloseable {
@@ -37,7 +37,8 @@ public final class ClientSession implements AutoCloseable {
 
     private long endedTransactions;
 
-    public ClientSession(SessionLogin login, MessageInput in, MessageOutput out, MemoryAccount memory, CatalogLimits catalogLimits)
+    public ClientSession(
+            SessionLogin login, MessageInput in, MessageOutput out, MemoryAccount memory, CatalogLimits catalogLimits)
             throws SQLException {
         this.connection = login.connection();
         this.in = in;
@@ -73,7 +74,9 @@ public final class ClientSession implements AutoCloseable {
             fail(ErrorTranslation.of(e), endsRound);
         } catch (RuntimeException | StackOverflowError e) {
             LOG.warn("A statement of a PostgreSQL client failed unexpectedly", e);
-            fail(new PgException("XX000", "the port has failed at this statement: report the error in its log"), endsRound);
+            fail(
+                    new PgException("XX000", "the port has failed at this statement: report the error in its log"),
+                    endsRound);
         }
         if (endedTransactions != transaction.endedCount()) {
             endedTransactions = transaction.endedCount();
@@ -94,10 +97,15 @@ public final class ClientSession implements AutoCloseable {
             case 'C' -> close(message);
             case 'H' -> out.flush();
             case 'S' -> transaction.endImplicit();
-            case 'F' -> throw PgException.unsupported("the protocol for large objects and function calls", "use bytea, and SELECT");
+            case 'F' ->
+                throw PgException.unsupported(
+                        "the protocol for large objects and function calls", "use bytea, and SELECT");
             // A client may send the data of COPY before it has read the refusal.
             case 'd', 'c', 'f' -> {}
-            default -> throw PgException.fatal("08P01", "unknown message " + (int) message.type() + ": use a client for PostgreSQL's protocol 3");
+            default ->
+                throw PgException.fatal(
+                        "08P01",
+                        "unknown message " + (int) message.type() + ": use a client for PostgreSQL's protocol 3");
         }
     }
 
@@ -106,7 +114,7 @@ public final class ClientSession implements AutoCloseable {
             throw error;
         }
         if (!connection.isClosed()) {
-            transaction.fail();
+            transaction.fail(error.getSQLState());
         }
         if (connection.isClosed() || error.getSQLState().equals("08003")) {
             throw PgException.fatal(error.getSQLState(), String.valueOf(error.getMessage()));
@@ -182,15 +190,20 @@ public final class ClientSession implements AutoCloseable {
         BitSet binary = formats(message, expected);
         int count = message.count(Integer.BYTES);
         if (count != expected) {
-            throw new PgException("08P01", "the statement has " + expected + " parameters, but the client has sent " + count);
+            throw new PgException(
+                    "08P01", "the statement has " + expected + " parameters, but the client has sent " + count);
         }
         long beforeBytes = memory.borrowedBytes();
         List<@Nullable Object> values = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] bytes = message.value();
-            values.add(bytes == null || sql == null ? null : sql.decode(i, bytes, binary.get(i), planner.settings.zone(), memory));
+            values.add(
+                    bytes == null || sql == null
+                            ? null
+                            : sql.decode(i, bytes, binary.get(i), planner.settings.zone(), memory));
         }
-        BitSet binaryColumns = formats(message, Objects.requireNonNullElse(plan.columns(), List.of()).size());
+        BitSet binaryColumns = formats(
+                message, Objects.requireNonNullElse(plan.columns(), List.of()).size());
         message.end();
         if (name.isEmpty()) {
             objects.closePortal(name);

@@ -1,13 +1,14 @@
 package org.flotilladb.postgres.session;
 
-import org.h2.api.ErrorCode;
-import java.util.HashMap;
-import org.h2.jdbc.JdbcException;
-import java.util.Map;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.postgres.sql.TokenList;
+import org.flotilladb.postgres.wire.PgException;
+import org.h2.api.ErrorCode;
+import org.h2.jdbc.JdbcException;
 
 /** Gives the errors of JDBC those SQLStates of PostgreSQL that clients act on. */
 public final class ErrorTranslation {
@@ -45,7 +46,8 @@ public final class ErrorTranslation {
     private static Map<String, String> states(String... lines) {
         Map<String, String> states = new HashMap<>();
         for (String line : lines) {
-            Stream.of(line.substring("00000: ".length()).split(" ")).forEach(ofH2 -> states.put(ofH2, line.substring(0, 5)));
+            Stream.of(line.substring("00000: ".length()).split(" "))
+                    .forEach(ofH2 -> states.put(ofH2, line.substring(0, 5)));
         }
         return states;
     }
@@ -62,15 +64,18 @@ public final class ErrorTranslation {
 
     /** Explains a syntax error that comes from PostgreSQL's dialect. Returns other errors as they are. */
     static SQLException withAlternative(SQLException e, TokenList tokens) {
-        if (e instanceof PgException || !"42601".equals(STATES.get(e.getSQLState()))) {
+        if (e instanceof PgException || !Set.of("42000", "42001", "22007").contains(String.valueOf(e.getSQLState()))) {
             return e;
         } else if (tokens.has("ON", "CONFLICT")) {
             return PgException.unsupported("ON CONFLICT", "use MERGE INTO");
         } else if (tokens.has("RETURNING")) {
-            return PgException.unsupported("RETURNING", "use SELECT ... FROM FINAL TABLE (INSERT ...), or OLD TABLE (DELETE ...)");
+            return PgException.unsupported(
+                    "RETURNING", "use SELECT ... FROM FINAL TABLE (INSERT ...), or OLD TABLE (DELETE ...)");
         }
         for (int i = 0; i < tokens.size(); i++) {
-            if (tokens.is(i, "INTERVAL") && tokens.at(i + 1).text().chars().anyMatch(Character::isLetter) && tokens.string(i + 1) != null) {
+            if (tokens.is(i, "INTERVAL")
+                    && tokens.at(i + 1).text().chars().anyMatch(Character::isLetter)
+                    && tokens.string(i + 1) != null) {
                 return PgException.unsupported("an interval with its unit in the string", "write INTERVAL '1' HOUR");
             }
         }

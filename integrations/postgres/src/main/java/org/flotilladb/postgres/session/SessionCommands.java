@@ -1,18 +1,18 @@
 package org.flotilladb.postgres.session;
 
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import org.flotilladb.postgres.wire.MessageOutput;
-import org.flotilladb.postgres.sql.NameRules;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
-import org.flotilladb.postgres.value.ResultColumn;
-import java.sql.SQLException;
 import java.util.Set;
+import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.value.ResultColumn;
+import org.flotilladb.postgres.wire.MessageOutput;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the statements that the port answers itself: those for transactions, settings and prepared statements. */
 final class SessionCommands {
@@ -33,7 +33,7 @@ final class SessionCommands {
             "LOCK", "lock rows with SELECT ... FOR UPDATE");
 
     private final TransactionBlock transaction;
-    private final SessionSettings settings;
+    private final ClientSettings settings;
     private final SessionObjects objects;
     private final MessageOutput out;
 
@@ -41,7 +41,8 @@ final class SessionCommands {
         StatementPlan.Outcome run() throws SQLException, IOException;
     }
 
-    private record Command(@Nullable List<ResultColumn> columns, boolean endsFailure, Action action) implements StatementPlan {
+    private record Command(@Nullable List<ResultColumn> columns, boolean endsFailure, Action action)
+            implements StatementPlan {
         @Override
         public @Nullable TypedSql sql() {
             return null;
@@ -54,9 +55,10 @@ final class SessionCommands {
     }
 
     /** Null where the statement names none. */
-    private record Modes(@Nullable String isolation, @Nullable Boolean readOnly) {}
+    private record Modes(
+            @Nullable String isolation, @Nullable Boolean readOnly) {}
 
-    SessionCommands(TransactionBlock transaction, SessionSettings settings, SessionObjects objects, MessageOutput out) {
+    SessionCommands(TransactionBlock transaction, ClientSettings settings, SessionObjects objects, MessageOutput out) {
         this.transaction = transaction;
         this.settings = settings;
         this.objects = objects;
@@ -72,7 +74,8 @@ final class SessionCommands {
     }
 
     /** Returns null if the statement is for the database. */
-    @Nullable StatementPlan parse(TokenList in) throws PgException {
+    @Nullable
+    StatementPlan parse(TokenList in) throws PgException {
         String verb = in.at(0).upper();
         String alternative = ALTERNATIVES.get(verb);
         if (alternative != null) {
@@ -82,12 +85,14 @@ final class SessionCommands {
         return switch (verb) {
             case "BEGIN", "START" -> begin(modes(in, rest), verb.equals("BEGIN") ? verb : "START TRANSACTION");
             case "COMMIT", "END" -> end(in, rest, true);
-            case "ROLLBACK", "ABORT" -> in.is(rest, "TO") ? rollBackTo(lastName(in, rest + 1, "SAVEPOINT")) : end(in, rest, false);
+            case "ROLLBACK", "ABORT" ->
+                in.is(rest, "TO") ? rollBackTo(lastName(in, rest + 1, "SAVEPOINT")) : end(in, rest, false);
             case "SAVEPOINT" -> withName(lastName(in, 1, "SAVEPOINT"), verb, transaction::savepoint);
             case "RELEASE" -> withName(lastName(in, 1, "SAVEPOINT"), verb, transaction::release);
-            case "DEALLOCATE" -> in.is(in.size() - 1, "ALL")
-                    ? withName("", "DEALLOCATE ALL", name -> objects.closeStatements())
-                    : withName(lastName(in, 1, "PREPARE"), verb, objects::deallocate);
+            case "DEALLOCATE" ->
+                in.is(in.size() - 1, "ALL")
+                        ? withName("", "DEALLOCATE ALL", name -> objects.closeStatements())
+                        : withName(lastName(in, 1, "PREPARE"), verb, objects::deallocate);
             case "DISCARD" -> withName(lastName(in, 1, "ALL"), "DISCARD ALL", this::discard);
             case "RESET" -> withName(settingName(in), verb, this::reset);
             case "SET" -> set(in);
@@ -161,7 +166,7 @@ final class SessionCommands {
             if (in.is(at, "ISOLATION", "LEVEL")) {
                 int end = Math.min(in.size(), at + (in.is(at + 2, "SERIALIZABLE") ? 3 : 4));
                 isolation = NameRules.lower(TokenList.text(in.range(at + 2, end)));
-                if (!SessionSettings.LEVELS.containsKey(isolation)) {
+                if (!ClientSettings.LEVELS.containsKey(isolation)) {
                     throw syntaxError(in, at + 2);
                 }
                 at = end;
@@ -182,10 +187,10 @@ final class SessionCommands {
             Modes modes = modes(in, 5);
             return withName("", "SET", name -> {
                 if (modes.isolation() != null) {
-                    settings.set(SessionSettings.ISOLATION, modes.isolation(), false);
+                    settings.set(ClientSettings.ISOLATION, modes.isolation(), false);
                 }
                 if (modes.readOnly() != null) {
-                    settings.set(SessionSettings.READ_ONLY, modes.readOnly().toString(), false);
+                    settings.set(ClientSettings.READ_ONLY, modes.readOnly().toString(), false);
                 }
             });
         }
@@ -197,7 +202,9 @@ final class SessionCommands {
         }
         String written = NameRules.lower(in.at(at).unquoted());
         boolean isZone = in.is(at, "TIME", "ZONE");
-        String name = isZone ? "timezone" : Map.of("schema", "search_path", "names", "client_encoding").getOrDefault(written, written);
+        String name = isZone
+                ? "timezone"
+                : Map.of("schema", "search_path", "names", "client_encoding").getOrDefault(written, written);
         if (name.equals("autocommit")) {
             throw PgException.unsupported("SET AUTOCOMMIT", "use BEGIN and COMMIT");
         }
@@ -207,7 +214,8 @@ final class SessionCommands {
             }
             return null;
         }
-        String value = value(in, isZone || in.is(at + 1, "TO") || in.is(at + 1, "=") ? at + 2 : at + 1, name.equals("search_path"));
+        String value = value(
+                in, isZone || in.is(at + 1, "TO") || in.is(at + 1, "=") ? at + 2 : at + 1, name.equals("search_path"));
         return withName(name, "SET", setting -> settings.set(setting, value, isLocal));
     }
 
@@ -222,7 +230,11 @@ final class SessionCommands {
         StringBuilder value = new StringBuilder();
         for (int i = start; i < in.size(); i++) {
             String string = in.string(i);
-            value.append(string != null ? string : hasNames ? in.at(i).text() : in.at(i).unquoted()).append(in.is(i, ",") ? " " : "");
+            value.append(
+                            string != null
+                                    ? string
+                                    : hasNames ? in.at(i).text() : in.at(i).unquoted())
+                    .append(in.is(i, ",") ? " " : "");
         }
         return value.toString();
     }
@@ -276,6 +288,8 @@ final class SessionCommands {
 
     private static PgException syntaxError(TokenList in, int at) {
         return new PgException(
-                "42601", "syntax error in " + in.at(0).upper() + " at " + (at < in.size() ? PgException.quote(in.at(at).text()) : "its end"));
+                "42601",
+                "syntax error in " + in.at(0).upper() + " at "
+                        + (at < in.size() ? PgException.quote(in.at(at).text()) : "its end"));
     }
 }

@@ -1,11 +1,11 @@
 package org.flotilladb.postgres.session;
 
 import java.sql.Connection;
-import java.util.Map;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Map;
+import org.flotilladb.postgres.wire.PgException;
 
 /**
  * A client whose password the database has accepted.
@@ -19,12 +19,13 @@ public record SessionLogin(Connection connection, String database, Map<String, S
         if (runsAtNode) {
             return;
         }
-        try (PreparedStatement query =
-                        connection.prepareStatement("SELECT IS_ADMIN FROM INFORMATION_SCHEMA.USERS WHERE USER_NAME = CURRENT_USER");
+        try (PreparedStatement query = connection.prepareStatement(
+                        "SELECT IS_ADMIN FROM INFORMATION_SCHEMA.USERS WHERE USER_NAME = CURRENT_USER");
                 ResultSet user = query.executeQuery()) {
             if (!user.next() || user.getBoolean(1)) {
                 throw PgException.fatal(
-                        "28000", "this port admits no administrators, because they could read the files of its machine: create a user without ADMIN");
+                        "28000",
+                        "this port admits no administrators, because they could read the files of its machine: create a user without ADMIN");
             }
         }
     }

@@ -3,10 +3,10 @@ package org.flotilladb.postgres.session;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.PgException;
-import org.flotilladb.postgres.value.ResultColumn;
-import org.flotilladb.postgres.sql.TypedSql;
 
 /** The prepared statements and portals of a connection, by their names. The empty name is replaced silently. Used by one thread. */
 final class SessionObjects {
@@ -25,7 +25,8 @@ final class SessionObjects {
     /** @param sizeBytes of its message */
     void addStatement(String name, StatementPlan plan, long sizeBytes) throws PgException {
         if (statements.containsKey(name)) {
-            throw new PgException("42P05", "prepared statement " + PgException.quote(name) + " already exists: close it first");
+            throw new PgException(
+                    "42P05", "prepared statement " + PgException.quote(name) + " already exists: close it first");
         }
         statements.put(name, kept(plan, sizeBytes + sizeOf(plan)));
     }
@@ -46,7 +47,8 @@ final class SessionObjects {
 
     private <T> Kept<T> kept(T object, long sizeBytes) throws PgException {
         if (statements.size() + portals.size() >= MAX_OBJECTS) {
-            throw new PgException("54000", "the connection has " + MAX_OBJECTS + " prepared statements and portals: close some");
+            throw new PgException(
+                    "54000", "the connection has " + MAX_OBJECTS + " prepared statements and portals: close some");
         }
         memory.keep(sizeBytes);
         return new Kept<>(object, sizeBytes);
@@ -63,7 +65,9 @@ final class SessionObjects {
     ClientPortal portal(String name) throws PgException {
         Kept<ClientPortal> kept = portals.get(name);
         if (kept == null) {
-            throw new PgException("34000", "portal " + PgException.quote(name) + " does not exist; a portal ends with its transaction");
+            throw new PgException(
+                    "34000",
+                    "portal " + PgException.quote(name) + " does not exist; a portal ends with its transaction");
         }
         return kept.object();
     }

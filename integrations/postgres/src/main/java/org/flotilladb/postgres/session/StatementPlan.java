@@ -1,19 +1,21 @@
 package org.flotilladb.postgres.session;
 
 import java.io.IOException;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.value.ResultColumn;
 import java.sql.SQLException;
+import java.util.List;
 import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.value.ResultColumn;
+import org.jspecify.annotations.Nullable;
 
 /** A statement after Parse, which can run any number of times. Used by the thread of its connection. */
 interface StatementPlan {
     /** Null if it has no parameters. */
-    @Nullable TypedSql sql();
+    @Nullable
+    TypedSql sql();
 
     /** Null if it returns no rows. */
-    @Nullable List<ResultColumn> columns();
+    @Nullable
+    List<ResultColumn> columns();
 
     /** Whether a failed transaction accepts it. */
     default boolean endsFailure() {

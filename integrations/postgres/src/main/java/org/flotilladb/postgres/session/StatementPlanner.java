@@ -1,29 +1,29 @@
 package org.flotilladb.postgres.session;
 
-import org.flotilladb.postgres.catalog.CatalogDatabase;
-import org.flotilladb.postgres.catalog.CatalogLimits;
-import org.flotilladb.postgres.catalog.CatalogQuery;
-import org.flotilladb.postgres.sql.ColumnNames;
-import java.sql.Connection;
-import org.flotilladb.postgres.sql.DescribedSql;
 import java.io.IOException;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.flotilladb.postgres.wire.MessageOutput;
-import org.flotilladb.postgres.sql.NameRules;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
-import org.flotilladb.postgres.value.ResultColumn;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
+import org.flotilladb.postgres.catalog.CatalogDatabase;
+import org.flotilladb.postgres.catalog.CatalogLimits;
+import org.flotilladb.postgres.catalog.CatalogQuery;
+import org.flotilladb.postgres.sql.ColumnNames;
+import org.flotilladb.postgres.sql.DescribedSql;
+import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.sql.StatementKind;
 import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.value.ResultColumn;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.flotilladb.postgres.wire.MessageOutput;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Decides where a statement runs: in the port, in its catalog or in the database. Only the methods that cancel are for other threads. */
 final class StatementPlanner implements AutoCloseable {
@@ -33,7 +33,7 @@ final class StatementPlanner implements AutoCloseable {
     private static final long RESULT_BYTES = 1 << 20;
 
     final NameRules rules;
-    final SessionSettings settings;
+    final ClientSettings settings;
     final TransactionBlock transaction;
     final SessionObjects objects;
 
@@ -46,13 +46,14 @@ final class StatementPlanner implements AutoCloseable {
     private volatile @Nullable Statement running;
     private volatile boolean isCancelled;
 
-    StatementPlanner(SessionLogin login, MemoryAccount memory, MessageOutput out, CatalogLimits catalogLimits) throws SQLException {
+    StatementPlanner(SessionLogin login, MemoryAccount memory, MessageOutput out, CatalogLimits catalogLimits)
+            throws SQLException {
         this.login = login;
         this.memory = memory;
         this.out = out;
         this.catalogLimits = catalogLimits;
         rules = NameRules.of(login.connection());
-        settings = new SessionSettings(login.connection(), rules, login.database(), login.settings());
+        settings = new ClientSettings(login.connection(), rules, login.database(), login.settings());
         transaction = new TransactionBlock(login.connection(), settings);
         objects = new SessionObjects(memory);
         commands = new SessionCommands(transaction, settings, objects, out);
@@ -73,7 +74,8 @@ final class StatementPlanner implements AutoCloseable {
         if (query != null) {
             TokenList rewritten = query.rewritten();
             catalog = catalog != null ? catalog : new CatalogDatabase(memory);
-            DescribedSql described = DescribedSql.of(rewritten, declaredOids, catalog.reader(), CatalogDatabase.RULES, memory);
+            DescribedSql described =
+                    DescribedSql.of(rewritten, declaredOids, catalog.reader(), CatalogDatabase.RULES, memory);
             return new CatalogPlan(catalog, described, query.isConstant());
         }
         login.checkRights();
@@ -220,7 +222,9 @@ final class StatementPlanner implements AutoCloseable {
                     isSame = columns.get(i).describes(shape, i + 1);
                 }
                 if (!isSame) {
-                    throw new PgException("0A000", "cached plan must not change result type: its table has changed, so prepare it again");
+                    throw new PgException(
+                            "0A000",
+                            "cached plan must not change result type: its table has changed, so prepare it again");
                 }
             }
 
@@ -262,17 +266,23 @@ final class StatementPlanner implements AutoCloseable {
         private final boolean needsTransaction;
 
         DatabasePlan(TokenList tokens, DescribedSql described) {
-            super(login.connection(), described, StatementKind.tag(tokens), StatementKind.of(tokens) == StatementKind.CHANGE);
+            super(
+                    login.connection(),
+                    described,
+                    StatementKind.tag(tokens),
+                    StatementKind.of(tokens) == StatementKind.CHANGE);
             boolean isDefinition = StatementKind.of(tokens) == StatementKind.DEFINITION;
             mayCommit = isDefinition && !tokens.is(0, "SET", "@") && !tokens.is(0, "SET", "LOCK_TIMEOUT");
-            onlyReads = StatementKind.onlyReads(tokens) || (isDefinition && !mayCommit && !StatementKind.changesRows(tokens));
+            onlyReads = StatementKind.onlyReads(tokens)
+                    || (isDefinition && !mayCommit && !StatementKind.changesRows(tokens));
             needsTransaction = described.columns() != null && StatementKind.changesRows(tokens);
         }
 
         @Override
         public Outcome run(List<@Nullable Object> parameters, boolean isAlone) throws SQLException, IOException {
             if (!onlyReads && transaction.isReadOnly()) {
-                throw new PgException("25006", "the transaction is read-only: run this statement in one that may write");
+                throw new PgException(
+                        "25006", "the transaction is read-only: run this statement in one that may write");
             }
             login.checkRights();
             if (mayCommit && (transaction.hasBegun() || transaction.status() == 'T')) {
@@ -302,6 +312,7 @@ final class StatementPlanner implements AutoCloseable {
 
         @Override
         public Outcome run(List<@Nullable Object> parameters, boolean isAlone) throws SQLException {
+            CatalogQuery.checkParameters(parameters);
             if (!isConstant) {
                 database.refresh(login.connection(), rules, login.database(), settings.searchPath());
             }

@@ -1,12 +1,12 @@
 package org.flotilladb.postgres.session;
 
-import java.util.ArrayList;
 import java.sql.Connection;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.util.ArrayList;
+import java.util.List;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * PostgreSQL's transactions over a JDBC connection. A statement that is alone runs in autocommit mode, in which Flotilla repeats it
@@ -29,7 +29,7 @@ final class TransactionBlock {
     private record NamedSavepoint(String name, Savepoint point) {}
 
     private final Connection connection;
-    private final SessionSettings settings;
+    private final ClientSettings settings;
     private final List<NamedSavepoint> savepoints = new ArrayList<>();
     private State state = State.IDLE;
 
@@ -47,7 +47,7 @@ final class TransactionBlock {
 
     private int jdbcLevel = Connection.TRANSACTION_READ_COMMITTED;
 
-    TransactionBlock(Connection connection, SessionSettings settings) throws SQLException {
+    TransactionBlock(Connection connection, ClientSettings settings) throws SQLException {
         this.connection = connection;
         this.settings = settings;
         connection.setAutoCommit(true);
@@ -68,16 +68,19 @@ final class TransactionBlock {
     }
 
     String isolation() throws PgException {
-        return isolation != null ? isolation : settings.get(SessionSettings.ISOLATION);
+        return isolation != null ? isolation : settings.get(ClientSettings.ISOLATION);
     }
 
     boolean isReadOnly() throws PgException {
-        return readOnly != null ? readOnly : settings.get(SessionSettings.READ_ONLY).equals("on");
+        return readOnly != null
+                ? readOnly
+                : settings.get(ClientSettings.READ_ONLY).equals("on");
     }
 
     void checkNotFailed() throws PgException {
         if (state == State.FAILED) {
-            throw new PgException("25P02", "current transaction is aborted: end it with ROLLBACK, or roll back to a savepoint");
+            throw new PgException(
+                    "25P02", "current transaction is aborted: end it with ROLLBACK, or roll back to a savepoint");
         }
     }
 
@@ -89,7 +92,7 @@ final class TransactionBlock {
         state = state == State.IDLE && !isAlone ? State.IMPLICIT : state;
         isolation = isolation();
         readOnly = isReadOnly();
-        int level = SessionSettings.LEVELS.getOrDefault(isolation, jdbcLevel);
+        int level = ClientSettings.LEVELS.getOrDefault(isolation, jdbcLevel);
         if (level != jdbcLevel) {
             connection.setTransactionIsolation(level);
             jdbcLevel = level;
@@ -110,8 +113,12 @@ final class TransactionBlock {
 
     /** Null leaves a mode as it is. */
     void setModes(@Nullable String level, @Nullable Boolean onlyReads) throws PgException {
-        if (hasBegun && ((level != null && !level.equals(isolation())) || (Boolean.FALSE.equals(onlyReads) && isReadOnly()))) {
-            throw new PgException("25001", "the transaction has run a statement: set its isolation level and READ WRITE before the first one");
+        if (hasBegun
+                && ((level != null && !level.equals(isolation()))
+                        || (Boolean.FALSE.equals(onlyReads) && isReadOnly()))) {
+            throw new PgException(
+                    "25001",
+                    "the transaction has run a statement: set its isolation level and READ WRITE before the first one");
         }
         isolation = level != null ? level : isolation;
         readOnly = onlyReads != null ? onlyReads : readOnly;
@@ -164,12 +171,13 @@ final class TransactionBlock {
     }
 
     /** After any error. */
-    void fail() throws SQLException {
+    void fail(String sqlState) throws SQLException {
         if (state == State.IDLE || state == State.IMPLICIT) {
             end(false);
             return;
         }
-        if (savepoints.isEmpty()) {
+        // After a conflict or the loss of a node, the database has also undone the writes before the savepoints.
+        if (savepoints.isEmpty() || sqlState.startsWith("40") || sqlState.startsWith("08")) {
             // Nothing can save the transaction, so others need not wait for its locks.
             end(false);
         }
@@ -210,6 +218,8 @@ final class TransactionBlock {
                 return i;
             }
         }
-        throw new PgException("3B001", "there is no savepoint " + PgException.quote(name) + "; DDL and the end of a transaction remove all");
+        throw new PgException(
+                "3B001",
+                "there is no savepoint " + PgException.quote(name) + "; DDL and the end of a transaction remove all");
     }
 }

@@ -1,17 +1,17 @@
 package org.flotilladb.postgres.sql;
 
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
-import org.flotilladb.postgres.value.PgType;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.postgres.value.PgType;
 import org.flotilladb.postgres.value.TextFormat;
 import org.flotilladb.postgres.value.WireType;
-import java.time.ZoneOffset;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** Translates the casts that H2 lacks or would silently read in another way, and the functions that clients call by themselves. */
 public final class CastRewriter {
@@ -22,7 +22,8 @@ public final class CastRewriter {
             Map.of("VERSION", "version", "CURRENT_SCHEMA", "current_schema", "CURRENT_DATABASE", "current_database");
 
     /** These names have no meaning in H2, or lose the fraction. */
-    private static final Set<String> REPLACED = Set.of("TIMESTAMPTZ", "TIMETZ", "JSONB", "NUMERIC", "DECIMAL", "INTERVAL");
+    private static final Set<String> REPLACED =
+            Set.of("TIMESTAMPTZ", "TIMETZ", "JSONB", "NUMERIC", "DECIMAL", "INTERVAL");
 
     private static final Set<String> LATER_WORDS = Set.of("PRECISION", "VARYING", "LARGE", "OBJECT", "ARRAY", "(", "[");
     private static final Set<String> INTERVAL_WORDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "TO");
@@ -41,7 +42,8 @@ public final class CastRewriter {
                 i = in.next(name + 1);
             } else if (string != null && in.is(i + 1, "::", "bytea") && typeEnd(in, i + 2) == i + 3) {
                 byte[] bytes = (byte[]) TextFormat.parse(WireType.of(PgType.BYTEA), string, ZoneOffset.UTC);
-                out.add(TokenList.added(SqlToken.Kind.SYMBOL, "X'" + HexFormat.of().formatHex(bytes) + "'"));
+                out.add(TokenList.added(
+                        SqlToken.Kind.SYMBOL, "X'" + HexFormat.of().formatHex(bytes) + "'"));
                 i += 3;
             } else if (in.at(name).kind() == SqlToken.Kind.WORD && isAfterCast(in, i)) {
                 i = addType(in, name, out);
@@ -69,7 +71,10 @@ public final class CastRewriter {
         int scalarEnd = isArray ? end - 2 : end;
         WireType scalar = WireType.named(in.range(start, scalarEnd));
         SqlToken operand = SqlToken.at(out, out.size() - 2);
-        if (scalar.element().isJson() && end == start + 1 && in.is(start - 1, "::") && operand.kind() != SqlToken.Kind.PARAMETER) {
+        if (scalar.element().isJson()
+                && end == start + 1
+                && in.is(start - 1, "::")
+                && operand.kind() != SqlToken.Kind.PARAMETER) {
             // H2 parses bytes as JSON, but makes a JSON string of a text.
             out.add(TokenList.added(SqlToken.Kind.SYMBOL, "VARBINARY::JSON"));
         } else if (scalarEnd == start + 1 && in.isIn(start, REPLACED)) {

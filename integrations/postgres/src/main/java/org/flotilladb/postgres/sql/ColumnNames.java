@@ -67,6 +67,8 @@ public final class ColumnNames {
         }
         int after = tokens.is(name + 1, "(") ? tokens.next(name + 1) : name + 1;
         boolean isWhole = after >= item.end() || tokens.isIn(after, Set.of("::", "AS", "OVER", "FILTER", "WITHIN"));
-        return tokens.at(name).isName() && (isWhole || tokens.is(name, "CASE")) ? NameRules.written(tokens.at(name)) : "?column?";
+        return tokens.at(name).isName() && (isWhole || tokens.is(name, "CASE"))
+                ? NameRules.written(tokens.at(name))
+                : "?column?";
     }
 }

@@ -1,17 +1,17 @@
 package org.flotilladb.postgres.sql;
 
-import java.util.ArrayList;
 import java.sql.Connection;
-import org.h2.api.ErrorCode;
-import java.util.function.Function;
-import java.util.List;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.postgres.wire.PgException;
 import java.sql.PreparedStatement;
-import org.flotilladb.postgres.value.ResultColumn;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.flotilladb.postgres.value.ResultColumn;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.flotilladb.postgres.wire.PgException;
+import org.h2.api.ErrorCode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A statement of a client that the database has accepted.
@@ -20,7 +20,8 @@ import java.sql.SQLException;
  */
 public record DescribedSql(TypedSql sql, @Nullable List<ResultColumn> columns) {
     /** Rewrites and prepares the statement, but does not run it. */
-    public static DescribedSql of(TokenList written, List<Integer> declaredOids, Connection connection, NameRules rules, MemoryAccount memory)
+    public static DescribedSql of(
+            TokenList written, List<Integer> declaredOids, Connection connection, NameRules rules, MemoryAccount memory)
             throws SQLException {
         boolean isDefinition = StatementKind.of(written) == StatementKind.DEFINITION;
         TokenList tokens = SelectRewriter.rewrite(CastRewriter.rewrite(written, !isDefinition), rules, memory);
@@ -32,13 +33,18 @@ public record DescribedSql(TypedSql sql, @Nullable List<ResultColumn> columns) {
             if (isDefinition) {
                 throw e;
             }
-            TokenList resolved = NameFallback.resolve(tokens, e, rules, other -> describe(other, declaredOids, connection, names));
+            TokenList resolved =
+                    NameFallback.resolve(tokens, e, rules, other -> describe(other, declaredOids, connection, names));
             return describe(resolved, declaredOids, connection, names);
         }
     }
 
     private static DescribedSql describe(
-            TokenList tokens, List<Integer> declaredOids, Connection connection, Function<List<String>, List<String>> names) throws SQLException {
+            TokenList tokens,
+            List<Integer> declaredOids,
+            Connection connection,
+            Function<List<String>, List<String>> names)
+            throws SQLException {
         ValueSlots slots = new ValueSlots(tokens, StatementKind.of(tokens) != StatementKind.DEFINITION);
         SQLException failedInference = null;
         try {
@@ -51,22 +57,31 @@ public record DescribedSql(TypedSql sql, @Nullable List<ResultColumn> columns) {
             failedInference = e;
         }
         TypedSql sql = new TypedSql(tokens, declaredOids, slots, false);
-        DescribedSql described;
+        DescribedSql described = null;
         try {
             described = describe(sql, connection, names);
         } catch (SQLException e) {
             if (e.getErrorCode() != ErrorCode.UNKNOWN_DATA_TYPE_1 || !sql.hasUnknownTypes()) {
                 throw e;
             }
+        }
+        if (described == null || (sql.hasUnknownTypes() && described.hasUnknownColumn())) {
             described = describe(new TypedSql(tokens, declaredOids, slots, true), connection, names);
         }
         if (failedInference != null && StatementKind.changesRows(tokens)) {
-            throw new PgException("42P18", "the types of the statement's values are unknown: add casts such as $1::int");
+            throw new PgException(
+                    "42P18", "the types of the statement's values are unknown: add casts such as $1::int");
         }
         return described;
     }
 
-    private static DescribedSql describe(TypedSql sql, Connection connection, Function<List<String>, List<String>> names) throws SQLException {
+    private boolean hasUnknownColumn() {
+        return columns != null
+                && columns.stream().anyMatch(column -> column.typeName().matches("UNKNOWN.*|NULL.*"));
+    }
+
+    private static DescribedSql describe(
+            TypedSql sql, Connection connection, Function<List<String>, List<String>> names) throws SQLException {
         try (PreparedStatement prepared = connection.prepareStatement(sql.text())) {
             ResultSetMetaData shape = prepared.getMetaData();
             if (shape == null) {

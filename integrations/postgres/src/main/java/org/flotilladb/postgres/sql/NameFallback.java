@@ -1,17 +1,17 @@
 package org.flotilladb.postgres.sql;
 
+import java.sql.SQLException;
 import java.util.BitSet;
-import org.h2.api.ErrorCode;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import java.util.regex.Pattern;
-import org.flotilladb.postgres.wire.PgException;
-import java.sql.SQLException;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.postgres.wire.PgException;
+import org.h2.api.ErrorCode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds {@code ORDERS} for {@code "orders"}, and {@code "orders"} for {@code orders}. A name changes its case only where the
@@ -49,7 +49,8 @@ public final class NameFallback {
     }
 
     /** Returns tokens that the attempt accepts, after it has failed for the written ones with this error. */
-    public static TokenList resolve(TokenList written, SQLException failure, NameRules rules, Attempt attempt) throws SQLException {
+    public static TokenList resolve(TokenList written, SQLException failure, NameRules rules, Attempt attempt)
+            throws SQLException {
         return new NameFallback(written, rules, attempt).resolve(failure);
     }
 
@@ -75,7 +76,18 @@ public final class NameFallback {
         }
         int dot = missing.lastIndexOf('.');
         BitSet name = occurrences(List.of(missing, missing.substring(dot + 1)), failure, changed);
-        BitSet qualifiers = occurrences(List.of(missing.substring(0, Math.max(0, dot)).split("\\.", -1)), failure, changed);
+        BitSet qualifiers =
+                occurrences(List.of(missing.substring(0, Math.max(0, dot)).split("\\.", -1)), failure, changed);
+        if (dot > 0) {
+            // Another table may have the column in the written case.
+            String table = missing.substring(missing.lastIndexOf('.', dot - 1) + 1, dot);
+            name.stream()
+                    .filter(i -> written.is(i - 1, ".")
+                            && !written.at(i - 2).unquoted().equalsIgnoreCase(table))
+                    .boxed()
+                    .toList()
+                    .forEach(name::clear);
+        }
         BitSet both = (BitSet) name.clone();
         both.or(qualifiers);
         for (BitSet option : new LinkedHashSet<>(List.of(name, qualifiers, both))) {
@@ -128,7 +140,8 @@ public final class NameFallback {
 
     private @Nullable SQLException failureWith(BitSet changed) throws SQLException {
         if (++attempts > MAX_ATTEMPTS) {
-            throw new PgException("54001", "too many names are in another case than in the database: write them without quotes");
+            throw new PgException(
+                    "54001", "too many names are in another case than in the database: write them without quotes");
         }
         try {
             attempt.run(tokens(changed));

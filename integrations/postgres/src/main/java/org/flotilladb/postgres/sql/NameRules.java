@@ -1,11 +1,11 @@
 package org.flotilladb.postgres.sql;
 
-import java.util.Collection;
 import java.sql.Connection;
-import java.util.Locale;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Collection;
+import java.util.Locale;
 import org.flotilladb.engine.SqlToken;
 
 /**

@@ -2,9 +2,9 @@ package org.flotilladb.postgres.sql;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.h2.util.ParserUtil;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.h2.util.ParserUtil;
 
 /**
  * An item of a select list, as indexes of tokens.
@@ -12,8 +12,23 @@ import org.flotilladb.engine.SqlToken;
  * @param expressionEnd where the alias or its AS begins; {@code end} without an alias
  */
 record SelectItem(int start, int expressionEnd, int end) {
-    private static final Set<String> ITEM_ENDS =
-            Set.of(",", "SELECT", "FROM", "WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY", "ORDER", "LIMIT", "OFFSET", "FETCH", "UNION", "EXCEPT", "INTERSECT", "MINUS");
+    private static final Set<String> ITEM_ENDS = Set.of(
+            ",",
+            "SELECT",
+            "FROM",
+            "WHERE",
+            "GROUP",
+            "HAVING",
+            "WINDOW",
+            "QUALIFY",
+            "ORDER",
+            "LIMIT",
+            "OFFSET",
+            "FETCH",
+            "UNION",
+            "EXCEPT",
+            "INTERSECT",
+            "MINUS");
 
     /** Words that are no keywords of H2, but before which a name continues an expression. */
     private static final Set<String> OPERATORS = Set.of("ILIKE", "REGEXP", "ZONE", "OVER", "ESCAPE", "COLLATE");
@@ -35,7 +50,11 @@ record SelectItem(int start, int expressionEnd, int end) {
         List<SelectItem> items = new ArrayList<>();
         while (start < tokens.size()) {
             int end = tokens.find(start, ITEM_ENDS);
-            while (end > start && tokens.isIn(end, ITEM_ENDS) && !tokens.is(end, ",") && !tokens.is(end, "SELECT") && continuesItem(tokens, end)) {
+            while (end > start
+                    && tokens.isIn(end, ITEM_ENDS)
+                    && !tokens.is(end, ",")
+                    && !tokens.is(end, "SELECT")
+                    && continuesItem(tokens, end)) {
                 end = tokens.find(end + 1, ITEM_ENDS);
             }
             items.add(new SelectItem(start, expressionEnd(tokens, start, end), end));
@@ -77,6 +96,7 @@ record SelectItem(int start, int expressionEnd, int end) {
 
     /** Whether it stands for any number of columns. */
     boolean isWildcard(TokenList tokens) {
-        return tokens.is(end - 1, "*") || (end > start && tokens.is(end - 1, ")") && tokens.is(tokens.opener(end - 1) - 2, "*", "EXCEPT"));
+        return tokens.is(end - 1, "*")
+                || (end > start && tokens.is(end - 1, ")") && tokens.is(tokens.opener(end - 1) - 2, "*", "EXCEPT"));
     }
 }

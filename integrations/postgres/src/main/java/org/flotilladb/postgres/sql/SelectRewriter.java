@@ -4,16 +4,32 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.flotilladb.postgres.wire.PgException;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.flotilladb.postgres.wire.PgException;
 
 /** Lets queries use positions in GROUP BY, and aliases that are keywords of H2. Dashboards write both. */
 public final class SelectRewriter {
     private static final Set<String> CLAUSES = Set.of("GROUP", "ORDER", "SELECT");
     private static final Set<String> KEY_ENDS = Set.of(
-            ",", ")", "", "ASC", "DESC", "NULLS", "HAVING", "WINDOW", "QUALIFY", "ORDER", "LIMIT", "OFFSET", "FETCH", "FOR", "UNION", "EXCEPT", "INTERSECT");
+            ",",
+            ")",
+            "",
+            "ASC",
+            "DESC",
+            "NULLS",
+            "HAVING",
+            "WINDOW",
+            "QUALIFY",
+            "ORDER",
+            "LIMIT",
+            "OFFSET",
+            "FETCH",
+            "FOR",
+            "UNION",
+            "EXCEPT",
+            "INTERSECT");
 
     private final TokenList in;
     private final NameRules rules;
@@ -54,7 +70,9 @@ public final class SelectRewriter {
                 aliases.put(alias.unquoted(), alias);
             }
         }
-        for (int at = in.find(select + 1, CLAUSES); in.is(at, "GROUP") || in.is(at, "ORDER"); at = in.find(at + 1, CLAUSES)) {
+        for (int at = in.find(select + 1, CLAUSES);
+                in.is(at, "GROUP") || in.is(at, "ORDER");
+                at = in.find(at + 1, CLAUSES)) {
             if (in.is(at + 1, "BY")) {
                 examineKeys(at, items.subList(0, known), aliases);
             }
@@ -89,7 +107,10 @@ public final class SelectRewriter {
                 copy(item.start(), item.expressionEnd(), true);
             } else {
                 // Nested repetitions grow exponentially.
-                memory.borrow(isRepeated ? TokenList.TOKEN_BYTES + 2L * in.at(i).text().length() : 0);
+                memory.borrow(
+                        isRepeated
+                                ? TokenList.TOKEN_BYTES + 2L * in.at(i).text().length()
+                                : 0);
                 out.add(names.getOrDefault(i, in.at(i)));
             }
         }

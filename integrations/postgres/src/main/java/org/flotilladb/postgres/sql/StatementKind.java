@@ -1,7 +1,7 @@
 package org.flotilladb.postgres.sql;
 
-import java.util.stream.IntStream;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** What the first words of a statement say about it. */
 public enum StatementKind {
@@ -17,8 +17,8 @@ public enum StatementKind {
     private static final Set<String> QUERIES = Set.of("SELECT", "WITH", "VALUES", "TABLE", "(", "EXPLAIN", "SHOW");
     private static final Set<String> CHANGES = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
     private static final Set<String> DELTA_TABLES = Set.of("FINAL", "NEW", "OLD");
-    private static final Set<String> OBJECTS =
-            Set.of("TABLE", "INDEX", "VIEW", "SCHEMA", "SEQUENCE", "DOMAIN", "ROLE", "USER", "CONSTANT", "SYNONYM", "TRIGGER");
+    private static final Set<String> OBJECTS = Set.of(
+            "TABLE", "INDEX", "VIEW", "SCHEMA", "SEQUENCE", "DOMAIN", "ROLE", "USER", "CONSTANT", "SYNONYM", "TRIGGER");
 
     public static StatementKind of(TokenList tokens) {
         if (tokens.isIn(0, QUERIES)) {
@@ -51,7 +51,8 @@ public enum StatementKind {
         return switch (verb) {
             case "INSERT", "REPLACE" -> "INSERT 0";
             case "TRUNCATE" -> "TRUNCATE TABLE";
-            case "CREATE", "ALTER", "DROP" -> (verb + " " + tokens.at(tokens.find(1, OBJECTS)).upper()).strip();
+            case "CREATE", "ALTER", "DROP" ->
+                (verb + " " + tokens.at(tokens.find(1, OBJECTS)).upper()).strip();
             default -> verb;
         };
     }

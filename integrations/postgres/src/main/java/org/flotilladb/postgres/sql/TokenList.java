@@ -4,15 +4,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.stream.IntStream;
 import java.util.List;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
-import org.flotilladb.postgres.wire.PgException;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** The tokens of one statement, without comments. Its parentheses and brackets are balanced. Immutable. */
 public final class TokenList {
@@ -40,7 +40,8 @@ public final class TokenList {
             if (isOpener(i)) {
                 open.push(i);
                 if (open.size() > MAX_DEPTH) {
-                    throw new PgException("54001", "the statement nests more than " + MAX_DEPTH + " parentheses: simplify it");
+                    throw new PgException(
+                            "54001", "the statement nests more than " + MAX_DEPTH + " parentheses: simplify it");
                 }
             } else if (is(i, ")") || is(i, "]")) {
                 if (open.isEmpty()) {
@@ -86,7 +87,9 @@ public final class TokenList {
             } else if (touchesLast && last.is("E") && token.text().startsWith("'")) {
                 tokens.set(tokens.size() - 1, added(SqlToken.Kind.STRING, unescaped(token.text())));
             } else if (touchesLast && isPair(last, token)) {
-                tokens.set(tokens.size() - 1, new SqlToken(SqlToken.Kind.SYMBOL, last.text() + token.text(), last.start()));
+                tokens.set(
+                        tokens.size() - 1,
+                        new SqlToken(SqlToken.Kind.SYMBOL, last.text() + token.text(), last.start()));
             } else {
                 tokens.add(closed(token));
             }
@@ -94,7 +97,9 @@ public final class TokenList {
     }
 
     private static boolean isPair(SqlToken first, SqlToken second) {
-        return first.text().length() == 1 && second.text().length() == 1 && PAIRS.contains(first.text() + second.text());
+        return first.text().length() == 1
+                && second.text().length() == 1
+                && PAIRS.contains(first.text() + second.text());
     }
 
     /** The rewriting must not close what the client has left open. */
@@ -102,18 +107,29 @@ public final class TokenList {
         if (token.kind() == SqlToken.Kind.STRING || token.kind() == SqlToken.Kind.QUOTED_NAME) {
             Optional<String> problem = SqlScanner.unclosed(token.text(), 1);
             if (problem.isPresent()) {
-                throw new PgException("42601", "syntax error: " + PgException.quote(token.text()) + " lacks its closing quote");
+                throw new PgException(
+                        "42601", "syntax error: " + PgException.quote(token.text()) + " lacks its closing quote");
             }
         }
         return token;
     }
 
-    /** Clients double the backslashes when they quote a value. H2 would misread each other escape. */
+    /** H2 would keep most escapes of {@code E'...'} as they are. An escaped quote would even end the string there. */
     private static String unescaped(String literal) throws PgException {
-        if (literal.replace("\\\\", "").contains("\\")) {
-            throw PgException.unsupported("an escape in E'...'", "use a parameter, or a string such as U&'\\000A'");
+        StringBuilder plain = new StringBuilder();
+        for (int i = 0; i < literal.length(); i++) {
+            char c = literal.charAt(i);
+            if (c == '\\') {
+                int known = ++i < literal.length() ? "\\nrt".indexOf(literal.charAt(i)) : -1;
+                if (known < 0) {
+                    throw PgException.unsupported(
+                            "this escape in E'...'", "use a parameter, or a string such as U&'\\00E4'");
+                }
+                c = "\\\n\r\t".charAt(known);
+            }
+            plain.append(c);
         }
-        return closed(added(SqlToken.Kind.STRING, literal.replace("\\\\", "\\"))).text();
+        return closed(added(SqlToken.Kind.STRING, plain.toString())).text();
     }
 
     public static SqlToken added(SqlToken.Kind kind, String text) {
@@ -122,7 +138,9 @@ public final class TokenList {
 
     /** @param sql a text of the port, which has no operator of two characters */
     public static List<SqlToken> added(String sql) {
-        return SqlToken.code(sql).stream().map(token -> added(token.kind(), token.text())).toList();
+        return SqlToken.code(sql).stream()
+                .map(token -> added(token.kind(), token.text()))
+                .toList();
     }
 
     public static SqlToken name(String name) {
@@ -209,7 +227,9 @@ public final class TokenList {
                 || at(index + 1).kind() == SqlToken.Kind.STRING) {
             return null;
         }
-        return token.text().startsWith("$$") ? token.text().substring(2, token.text().length() - 2) : token.unquoted();
+        return token.text().startsWith("$$")
+                ? token.text().substring(2, token.text().length() - 2)
+                : token.unquoted();
     }
 
     /** Tokens that touch each other in the client's text do so again, and all others are separated. */
@@ -217,7 +237,8 @@ public final class TokenList {
         StringBuilder text = new StringBuilder();
         SqlToken previous = SqlToken.NONE;
         for (SqlToken token : tokens) {
-            text.append(text.isEmpty() || previous.end() == token.start() ? "" : " ").append(token.text());
+            text.append(text.isEmpty() || previous.end() == token.start() ? "" : " ")
+                    .append(token.text());
             previous = token;
         }
         return text.toString();

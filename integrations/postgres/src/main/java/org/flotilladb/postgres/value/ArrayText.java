@@ -2,10 +2,10 @@ package org.flotilladb.postgres.value;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import org.flotilladb.postgres.wire.PgException;
-import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
 
 /** The text of an array with one dimension, such as <code>{1,NULL,"a b"}</code>. */
 final class ArrayText {
@@ -80,6 +80,7 @@ final class ArrayText {
     }
 
     private static PgException malformed(String text) {
-        return new PgException("22P02", PgException.quote(text) + " is no array with one dimension: write it as in {1,2}");
+        return new PgException(
+                "22P02", PgException.quote(text) + " is no array with one dimension: write it as in {1,2}");
     }
 }

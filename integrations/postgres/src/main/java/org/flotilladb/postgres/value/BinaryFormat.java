@@ -1,28 +1,28 @@
 package org.flotilladb.postgres.value;
 
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.time.temporal.ChronoUnit;
-import org.flotilladb.postgres.wire.ClientMessage;
 import java.time.DateTimeException;
 import java.time.Duration;
-import java.util.List;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import org.flotilladb.postgres.wire.MessageBody;
-import org.jspecify.annotations.Nullable;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
 import java.time.Period;
-import org.flotilladb.postgres.wire.PgException;
-import java.util.UUID;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import org.flotilladb.postgres.wire.ClientMessage;
+import org.flotilladb.postgres.wire.MessageBody;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** Values in PostgreSQL's binary format, with the same classes as in {@link TextFormat}. */
 public final class BinaryFormat {
@@ -61,7 +61,10 @@ public final class BinaryFormat {
             ByteBuffer filled = switch (type) {
                 case TEXT, VARCHAR, BPCHAR -> ByteBuffer.wrap(TextFormat.utf8((String) value));
                 case BYTEA, JSON -> ByteBuffer.wrap((byte[]) value);
-                case JSONB -> ByteBuffer.allocate(1 + ((byte[]) value).length).put((byte) 1).put((byte[]) value);
+                case JSONB ->
+                    ByteBuffer.allocate(1 + ((byte[]) value).length)
+                            .put((byte) 1)
+                            .put((byte[]) value);
                 case NUMERIC -> ByteBuffer.wrap(numeric((Number) value));
                 case BOOL -> out.put((byte) ((Boolean) value ? 1 : 0));
                 case INT2 -> out.putShort(((Number) value).shortValue());
@@ -69,18 +72,23 @@ public final class BinaryFormat {
                 case INT8 -> out.putLong(((Number) value).longValue());
                 case FLOAT4 -> out.putFloat((Float) value);
                 case FLOAT8 -> out.putDouble((Double) value);
-                case UUID -> out.putLong(((UUID) value).getMostSignificantBits()).putLong(((UUID) value).getLeastSignificantBits());
-                case DATE -> out.putInt(Math.toIntExact(ChronoUnit.DAYS.between(EPOCH.toLocalDate(), (LocalDate) value)));
+                case UUID ->
+                    out.putLong(((UUID) value).getMostSignificantBits())
+                            .putLong(((UUID) value).getLeastSignificantBits());
+                case DATE ->
+                    out.putInt(Math.toIntExact(ChronoUnit.DAYS.between(EPOCH.toLocalDate(), (LocalDate) value)));
                 case TIME -> out.putLong(micros((LocalTime) value));
-                case TIMETZ -> out.putLong(micros(((OffsetTime) value).toLocalTime()))
-                        .putInt(-((OffsetTime) value).getOffset().getTotalSeconds());
+                case TIMETZ ->
+                    out.putLong(micros(((OffsetTime) value).toLocalTime()))
+                            .putInt(-((OffsetTime) value).getOffset().getTotalSeconds());
                 case TIMESTAMP -> out.putLong(micros(((LocalDateTime) value).atOffset(ZoneOffset.UTC)));
                 case TIMESTAMPTZ -> out.putLong(micros((OffsetDateTime) value));
                 case INTERVAL -> interval(value, out);
             };
             return filled.array();
         } catch (ArithmeticException e) {
-            throw new PgException("22008", value + " is out of range for PostgreSQL's " + type.sqlName + ": cast it to VARCHAR");
+            throw new PgException(
+                    "22008", value + " is out of range for PostgreSQL's " + type.sqlName + ": cast it to VARCHAR");
         }
     }
 
@@ -90,7 +98,9 @@ public final class BinaryFormat {
         }
         long days = IntervalText.days((Duration) value);
         Duration rest = ((Duration) value).minusDays(days);
-        return out.putLong(micros(rest.getSeconds(), rest.getNano())).putInt(Math.toIntExact(days)).putInt(0);
+        return out.putLong(micros(rest.getSeconds(), rest.getNano()))
+                .putInt(Math.toIntExact(days))
+                .putInt(0);
     }
 
     private static long micros(LocalTime time) throws PgException {
@@ -118,14 +128,21 @@ public final class BinaryFormat {
         }
         int scale = Math.max(0, TextFormat.fitting(value).scale());
         int fractionGroups = (scale + GROUP_DIGITS - 1) / GROUP_DIGITS;
-        String plain = value.abs().setScale(fractionGroups * GROUP_DIGITS).unscaledValue().toString();
+        String plain = value.abs()
+                .setScale(fractionGroups * GROUP_DIGITS)
+                .unscaledValue()
+                .toString();
         String digits = value.signum() == 0 ? "" : "0".repeat(Math.floorMod(-plain.length(), GROUP_DIGITS)) + plain;
         int groups = digits.length() / GROUP_DIGITS;
         int weight = groups == 0 ? 0 : groups - fractionGroups - 1;
         while (groups > 0 && digits.startsWith("0000", (groups - 1) * GROUP_DIGITS)) {
             groups--;
         }
-        MessageBody out = new MessageBody().int16(groups).int16(weight).int16(value.signum() < 0 ? NEGATIVE : 0).int16(scale);
+        MessageBody out = new MessageBody()
+                .int16(groups)
+                .int16(weight)
+                .int16(value.signum() < 0 ? NEGATIVE : 0)
+                .int16(scale);
         for (int i = 0; i < groups; i++) {
             out.int16(Integer.parseInt(digits, i * GROUP_DIGITS, (i + 1) * GROUP_DIGITS, 10));
         }
@@ -146,7 +163,9 @@ public final class BinaryFormat {
         if (dimensions != 0 && (dimensions != 1 || (array.int32() & ~1) != 0)) {
             throw PgException.unsupported("an array with several dimensions or with bounds", "send a plain list");
         }
-        if (element == null || !(element.equals(WireType.of(type.element())) || (element.isString() && type.element().isString()))) {
+        if (element == null
+                || !(element.equals(WireType.of(type.element()))
+                        || (element.isString() && type.element().isString()))) {
             throw new PgException("42804", "the elements of an array are not of the type " + type.element().sqlName);
         }
         if (count < 0 || count > ArrayText.MAX_ELEMENTS) {
@@ -184,14 +203,19 @@ public final class BinaryFormat {
                 case TIME -> time(in);
                 case TIMETZ -> time(in).atOffset(ZoneOffset.ofTotalSeconds(-in.getInt()));
                 case TIMESTAMP -> timestamp(in);
-                case TIMESTAMPTZ -> timestamp(in).atOffset(ZoneOffset.UTC).atZoneSameInstant(zone).toOffsetDateTime();
+                case TIMESTAMPTZ ->
+                    timestamp(in)
+                            .atOffset(ZoneOffset.UTC)
+                            .atZoneSameInstant(zone)
+                            .toOffsetDateTime();
                 case INTERVAL -> {
                     Duration time = Duration.of(in.getLong(), ChronoUnit.MICROS).plusDays(in.getInt());
                     yield IntervalText.of(in.getInt(), time);
                 }
             };
         } catch (IllegalArgumentException | BufferUnderflowException | DateTimeException | ArithmeticException e) {
-            throw new PgException("22P03", "a binary parameter is no finite value of the type " + type.sqlName + ": check its type");
+            throw new PgException(
+                    "22P03", "a binary parameter is no finite value of the type " + type.sqlName + ": check its type");
         }
     }
 
@@ -223,6 +247,7 @@ public final class BinaryFormat {
             digits = digits.multiply(BigInteger.valueOf(10_000)).add(BigInteger.valueOf(group));
         }
         BigDecimal value = new BigDecimal(sign == 0 ? digits : digits.negate(), (groups - weight - 1) * GROUP_DIGITS);
-        return TextFormat.parameter(value.setScale(Math.max(scale, value.stripTrailingZeros().scale())));
+        return TextFormat.parameter(
+                value.setScale(Math.max(scale, value.stripTrailingZeros().scale())));
     }
 }

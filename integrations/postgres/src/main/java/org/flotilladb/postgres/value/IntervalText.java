@@ -1,15 +1,15 @@
 package org.flotilladb.postgres.value;
 
 import java.math.BigDecimal;
-import java.time.format.DateTimeFormatter;
 import java.time.Duration;
 import java.time.LocalTime;
+import java.time.Period;
+import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
-import java.time.Period;
 import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** Intervals as text. One of H2 is either a Period of months or a Duration, whereas one of PostgreSQL can have both. */
 final class IntervalText {
@@ -28,7 +28,8 @@ final class IntervalText {
         Duration duration = (Duration) value;
         long days = days(duration);
         Duration rest = duration.minusDays(days);
-        String time = (rest.isNegative() ? "-" : "") + DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(rest.abs()));
+        String time = (rest.isNegative() ? "-" : "")
+                + DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(rest.abs()));
         return (units(days, "day") + (days != 0 && rest.isZero() ? "" : time)).strip();
     }
 
@@ -55,7 +56,8 @@ final class IntervalText {
         for (Matcher part = PART.matcher(text.toLowerCase(Locale.ROOT)); part.find(); end = part.end()) {
             String unit = part.group(6);
             if (unit == null) {
-                BigDecimal time = times(part.group(2), 3600).add(times(part.group(3), 60)).add(times(part.group(4), 1));
+                BigDecimal time =
+                        times(part.group(2), 3600).add(times(part.group(3), 60)).add(times(part.group(4), 1));
                 seconds = "-".equals(part.group(1)) ? seconds.subtract(time) : seconds.add(time);
             } else if (unit.equals("year") || unit.equals("mon") || unit.equals("month")) {
                 months = months.add(times(part.group(5), unit.equals("year") ? 12 : 1));
@@ -65,7 +67,10 @@ final class IntervalText {
         }
         TextFormat.require(end == text.length());
         BigDecimal[] whole = seconds.divideAndRemainder(BigDecimal.ONE);
-        return of(months.longValueExact(), Duration.ofSeconds(whole[0].longValueExact(), whole[1].movePointRight(9).longValueExact()));
+        return of(
+                months.longValueExact(),
+                Duration.ofSeconds(
+                        whole[0].longValueExact(), whole[1].movePointRight(9).longValueExact()));
     }
 
     private static BigDecimal times(@Nullable String number, long factor) {

@@ -1,25 +1,25 @@
 package org.flotilladb.postgres.value;
 
-import java.sql.Array;
-import java.util.ArrayList;
 import java.math.BigDecimal;
+import java.sql.Array;
 import java.sql.Blob;
 import java.sql.Clob;
-import java.time.Duration;
-import org.h2.api.Interval;
-import java.util.List;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.LocalTime;
-import org.flotilladb.postgres.wire.MemoryAccount;
-import org.jspecify.annotations.Nullable;
-import java.time.OffsetDateTime;
-import java.time.OffsetTime;
-import java.time.Period;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
+import org.flotilladb.postgres.wire.MemoryAccount;
+import org.h2.api.Interval;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A column of a result.
@@ -98,7 +98,9 @@ public record ResultColumn(String name, WireType type, int modifier, String labe
         if (text == null) {
             return null;
         }
-        return Character.isLetter(text.charAt(text.length() - 1)) ? (Number) Double.valueOf(text) : new BigDecimal(text);
+        return Character.isLetter(text.charAt(text.length() - 1))
+                ? (Number) Double.valueOf(text)
+                : new BigDecimal(text);
     }
 
     private static @Nullable Object interval(ResultSet row, int index) throws SQLException {
@@ -106,7 +108,9 @@ public record ResultColumn(String name, WireType type, int modifier, String labe
         if (value == null) {
             return null;
         }
-        return value.getQualifier().isYearMonth() ? row.getObject(index, Period.class) : row.getObject(index, Duration.class);
+        return value.getQualifier().isYearMonth()
+                ? row.getObject(index, Period.class)
+                : row.getObject(index, Duration.class);
     }
 
     private @Nullable Object large(ResultSet row, int index, MemoryAccount memory) throws SQLException {

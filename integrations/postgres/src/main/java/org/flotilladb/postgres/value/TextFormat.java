@@ -1,22 +1,23 @@
 package org.flotilladb.postgres.value;
 
-import java.util.ArrayList;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
 import org.flotilladb.postgres.wire.PgException;
-import java.util.Set;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.UUID;
-import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
 
 /** Values in PostgreSQL's text format. A value that the other side cannot hold exactly is an error. */
 public final class TextFormat {
@@ -44,7 +45,8 @@ public final class TextFormat {
     static byte[] utf8(String text) throws PgException {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i)) && Character.isBmpCodePoint(text.codePointAt(i++))) {
-                throw new PgException("22021", "a string has half of a surrogate pair, which UTF-8 cannot hold: read it with JDBC");
+                throw new PgException(
+                        "22021", "a string has half of a surrogate pair, which UTF-8 cannot hold: read it with JDBC");
             }
         }
         return text.getBytes(UTF_8);
@@ -66,7 +68,8 @@ public final class TextFormat {
     /** Checks the range of PostgreSQL's numeric. A DECFLOAT could have two billion digits without its exponent. */
     static BigDecimal fitting(BigDecimal value) throws PgException {
         if (value.scale() > 16_383 || (long) value.precision() - value.scale() > 131_072) {
-            throw new PgException("22003", "a number has more digits than PostgreSQL's numeric: round it, or cast it to VARCHAR");
+            throw new PgException(
+                    "22003", "a number has more digits than PostgreSQL's numeric: round it, or cast it to VARCHAR");
         }
         return value;
     }
@@ -112,10 +115,13 @@ public final class TextFormat {
                 case DATE, TIME, TIMETZ, TIMESTAMP, TIMESTAMPTZ -> TimeText.parse(type, text.strip(), zone);
             };
         } catch (ArithmeticException e) {
-            throw new PgException("22003", "the value " + PgException.quote(text) + " is out of range for the type " + type.sqlName);
+            throw new PgException(
+                    "22003", "the value " + PgException.quote(text) + " is out of range for the type " + type.sqlName);
         } catch (DateTimeException e) {
             throw new PgException(
-                    "22007", PgException.quote(text) + " is no valid " + type.sqlName + ": write it as in 2024-12-31 23:59:59+01");
+                    "22007",
+                    PgException.quote(text) + " is no valid " + type.sqlName
+                            + ": write it as in 2024-12-31 23:59:59+01");
         } catch (IllegalArgumentException e) {
             throw new PgException("22P02", PgException.quote(text) + " is no valid value of the type " + type.sqlName);
         }

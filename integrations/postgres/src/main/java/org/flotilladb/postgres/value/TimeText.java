@@ -1,24 +1,25 @@
 package org.flotilladb.postgres.value;
 
 import java.time.DateTimeException;
-import java.time.format.DateTimeFormatter;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.Objects;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
-import java.util.regex.Pattern;
 import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Dates, times and timestamps as text, in the style ISO. */
 public final class TimeText {
-    private static final Pattern PARTS = Pattern.compile("(?i)(?:(?<year>\\d{4,9})-(?<month>\\d\\d?)-(?<day>\\d\\d?))?(?<era> BC)?"
-            + "(?:(?:^|[ T])(?<hour>\\d\\d?):(?<minute>\\d\\d)(?::(?<second>\\d\\d)(?:\\.(?<fraction>\\d{1,9}))?)?)?"
-            + "(?: ?(?<offset>Z|UTC|[+-]\\d\\d?(?::?\\d\\d){0,2}))?(?<lateEra> BC)?");
+    private static final Pattern PARTS =
+            Pattern.compile("(?i)(?:(?<year>\\d{4,9})-(?<month>\\d\\d?)-(?<day>\\d\\d?))?(?<era> BC)?"
+                    + "(?:(?:^|[ T])(?<hour>\\d\\d?):(?<minute>\\d\\d)(?::(?<second>\\d\\d)(?:\\.(?<fraction>\\d{1,9}))?)?)?"
+                    + "(?: ?(?<offset>Z|UTC|[+-]\\d\\d?(?::?\\d\\d){0,2}))?(?<lateEra> BC)?");
 
     private TimeText() {}
 
@@ -79,13 +80,16 @@ public final class TimeText {
                 number(parts, "minute"),
                 number(parts, "second"),
                 Integer.parseInt(fraction + "0".repeat(9 - fraction.length())));
-        ZoneId given = parts.group("offset") == null ? zone : ZoneId.of(parts.group("offset").toUpperCase(Locale.ROOT));
+        ZoneId given = parts.group("offset") == null
+                ? zone
+                : ZoneId.of(parts.group("offset").toUpperCase(Locale.ROOT));
         if (isTime) {
             return type == PgType.TIME ? time : time.atOffset(given.getRules().getOffset(Instant.now()));
         }
         int year = number(parts, "year");
         boolean isBc = parts.group("era") != null || parts.group("lateEra") != null;
-        LocalDateTime local = LocalDate.of(isBc ? 1 - year : year, number(parts, "month"), number(parts, "day")).atTime(time);
+        LocalDateTime local = LocalDate.of(isBc ? 1 - year : year, number(parts, "month"), number(parts, "day"))
+                .atTime(time);
         return switch (type) {
             case DATE -> local.toLocalDate();
             case TIMESTAMP -> local;

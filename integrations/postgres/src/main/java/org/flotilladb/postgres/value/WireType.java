@@ -3,9 +3,9 @@ package org.flotilladb.postgres.value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
-import org.flotilladb.engine.SqlToken;
 import java.util.stream.Stream;
+import org.flotilladb.engine.SqlToken;
+import org.jspecify.annotations.Nullable;
 
 /** The type of a parameter or column as a client sees it: a scalar, or an array with one dimension. */
 public record WireType(PgType element, boolean isArray) {

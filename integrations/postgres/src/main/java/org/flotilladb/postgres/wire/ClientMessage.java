@@ -1,9 +1,10 @@
 package org.flotilladb.postgres.wire;
 
-import java.util.Arrays;
-import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** A message of a client, whose fields are read in their order. A field that exceeds the message is an error. Used by one thread. */
 public final class ClientMessage {
@@ -90,6 +91,7 @@ public final class ClientMessage {
     }
 
     private static PgException malformed() {
-        return new PgException("08P01", "a message or value does not fit its length: use a client for PostgreSQL's protocol 3");
+        return new PgException(
+                "08P01", "a message or value does not fit its length: use a client for PostgreSQL's protocol 3");
     }
 }

@@ -1,8 +1,9 @@
 package org.flotilladb.postgres.wire;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** Collects the fields of a message or of a binary value. */
 public final class MessageBody {

@@ -1,9 +1,9 @@
 package org.flotilladb.postgres.wire;
 
-import java.nio.ByteBuffer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 
 /** Splits the bytes of a client into messages. It checks each length before it takes the memory. Used by one thread. */
 public final class MessageInput {
@@ -39,11 +39,13 @@ public final class MessageInput {
         fill(Integer.BYTES);
         long sizeBytes = Integer.toUnsignedLong(buffer.getInt()) - Integer.BYTES;
         if (sizeBytes < 0) {
-            throw PgException.fatal("08P01", "a message has an invalid length: use a client for PostgreSQL's protocol 3");
+            throw PgException.fatal(
+                    "08P01", "a message has an invalid length: use a client for PostgreSQL's protocol 3");
         }
         if (sizeBytes > maxBytes) {
             throw PgException.fatal(
-                    "54000", "a message has " + sizeBytes + " bytes, and the limit is " + maxBytes + ": send less at a time");
+                    "54000",
+                    "a message has " + sizeBytes + " bytes, and the limit is " + maxBytes + ": send less at a time");
         }
         try {
             memory.borrow(COPIES * sizeBytes);

@@ -1,8 +1,8 @@
 package org.flotilladb.postgres.wire;
 
-import java.nio.ByteBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 
 /** Writes messages through a buffer of a fixed size, so a slow client slows down its result. Only {@link #stalledNs} is for other threads. */
 public final class MessageOutput {
@@ -52,16 +52,23 @@ public final class MessageOutput {
 
     /** Sends the error at once. */
     public void error(PgException e) throws IOException {
-        send('E', report(e.isFatal() ? "FATAL" : "ERROR", e.getSQLState(), String.valueOf(e.getMessage())).int8(0));
+        send(
+                'E',
+                report(e.isFatal() ? "FATAL" : "ERROR", e.getSQLState(), String.valueOf(e.getMessage()))
+                        .int8(0));
         flush();
     }
 
     private static MessageBody report(String severity, String state, String message) {
         return new MessageBody()
-                .int8('S').string(severity)
-                .int8('V').string(severity)
-                .int8('C').string(state)
-                .int8('M').string(message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS)));
+                .int8('S')
+                .string(severity)
+                .int8('V')
+                .string(severity)
+                .int8('C')
+                .string(state)
+                .int8('M')
+                .string(message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS)));
     }
 
     public void flush() throws IOException {

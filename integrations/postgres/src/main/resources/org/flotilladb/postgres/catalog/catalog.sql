@@ -20,7 +20,7 @@ CREATE TABLE pg_constraint (
     oid BIGINT PRIMARY KEY, conname VARCHAR, contype VARCHAR, conrelid BIGINT, conindid BIGINT, confrelid BIGINT, port_definition VARCHAR,
     condeferrable BOOLEAN DEFAULT FALSE, condeferred BOOLEAN DEFAULT FALSE, conparentid BIGINT DEFAULT 0);
 CREATE TABLE pg_type (
-    oid BIGINT PRIMARY KEY, typname VARCHAR, typarray BIGINT, typelem BIGINT,
+    oid BIGINT PRIMARY KEY, typname VARCHAR, typarray BIGINT, typelem BIGINT, typinput VARCHAR,
     typnamespace BIGINT DEFAULT 11, typtype VARCHAR DEFAULT 'b', typdelim VARCHAR DEFAULT ',', typcollation BIGINT DEFAULT 0);
 CREATE TABLE pg_am (oid BIGINT, amname VARCHAR) AS VALUES (2, 'heap'), (403, 'btree');
 CREATE TABLE pg_collation (oid BIGINT, collname VARCHAR);
@@ -29,3 +29,4 @@ CREATE TABLE port_columns (
     table_catalog VARCHAR, table_schema VARCHAR, table_name VARCHAR, column_name VARCHAR, ordinal_position INT, column_default VARCHAR,
     is_nullable VARCHAR, data_type VARCHAR, character_maximum_length INT, numeric_precision INT, numeric_scale INT, udt_name VARCHAR);
 CREATE TABLE port_path (nspname VARCHAR);
+CREATE TABLE port_ranks (nspoid BIGINT, r INT);

@@ -48,7 +48,12 @@ public final class AuditLog {
     }
 
     public static void loginRejected(String user, String database, InetAddress address, String reason) {
-        LOG.warn("Login rejected: user {}, database {}, from {}: {}", name(user), name(database), address, line(reason, MAX_STATEMENT_CHARS));
+        LOG.warn(
+                "Login rejected: user {}, database {}, from {}: {}",
+                name(user),
+                name(database),
+                address,
+                line(reason, MAX_STATEMENT_CHARS));
     }
 
     static String name(String given) {

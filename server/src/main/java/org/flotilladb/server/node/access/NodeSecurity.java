@@ -23,7 +23,8 @@ public final class NodeSecurity {
     private final String initialPassword;
     private final RelayedLogins relayedLogins;
 
-    private NodeSecurity(TlsCertificates certificates, boolean insecure, String initialPassword, RelayedLogins relayedLogins) {
+    private NodeSecurity(
+            TlsCertificates certificates, boolean insecure, String initialPassword, RelayedLogins relayedLogins) {
         this.relayedLogins = relayedLogins;
         this.certificates = certificates;
         this.insecure = insecure;
@@ -44,7 +45,8 @@ public final class NodeSecurity {
             return new NodeSecurity(
                     directory == null ? null : new TlsCertificates(CertificateFiles.ofNode(directory)),
                     insecure,
-                    initialPassword, new RelayedLogins());
+                    initialPassword,
+                    new RelayedLogins());
         } catch (CertificateException e) {
             throw new NodeStartException(e.getMessage());
         }
@@ -58,7 +60,8 @@ public final class NodeSecurity {
     public NodeSecurity withClusterNames(List<String> addresses) {
         return certificates == null || addresses.isEmpty()
                 ? this
-                : new NodeSecurity(new TlsCertificates(certificates.files(), addresses), insecure, initialPassword, relayedLogins);
+                : new NodeSecurity(
+                        new TlsCertificates(certificates.files(), addresses), insecure, initialPassword, relayedLogins);
     }
 
     /** Checks whether the node may listen on an address. */

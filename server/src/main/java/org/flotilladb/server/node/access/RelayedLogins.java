@@ -1,12 +1,12 @@
 package org.flotilladb.server.node.access;
 
-import java.sql.Connection;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.net.InetAddress;
-import java.util.List;
-import org.flotilladb.server.node.join.ListenAddress;
-import java.util.Locale;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.flotilladb.server.node.join.ListenAddress;
 
 /**
  * The logins that a port of this process is passing to its node. They all come from the node's own address, so a delay after wrong

@@ -8,10 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.factory.SqlDatabases;
@@ -25,6 +28,7 @@ import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Dialog;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Outcome;
+import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.server.node.EmbeddedNodes;
@@ -107,6 +111,43 @@ class ClientAuthenticatorTest {
         assertNotNull(rights.rejectionReason(Envelope.newBuilder()
                 .setRegionRequest(RegionRequest.getDefaultInstance())
                 .build()));
+    }
+
+    @Test
+    void loginsThatAPortRelaysAreNeitherDelayedNorCounted() throws Exception {
+        List<Long> delaysNs = new ArrayList<>();
+        Scheduler recording = new Scheduler() {
+            @Override
+            public void execute(Runnable task) {
+                task.run();
+            }
+
+            @Override
+            public Cancellable schedule(long delayNs, Runnable task) {
+                delaysNs.add(delayNs);
+                task.run();
+                return () -> {};
+            }
+        };
+        RelayedLogins relayed = new RelayedLogins();
+        ClientAuthenticator node =
+                new ClientAuthenticator(() -> keySpace, () -> 0, null, new SystemClock(), recording).exempting(relayed);
+        RelayedLogins.Attempt wrong = () -> {
+            node.begin(Handshake.getDefaultInstance(), null, InetAddress.getLoopbackAddress())
+                    .next(Login.newBuilder().setUser("APP").build(), outcome -> {});
+            return null;
+        };
+        for (int i = 0; i < 4; i++) {
+            relayed.relay("main", "app", wrong);
+        }
+        for (int i = 0; i < 4; i++) {
+            wrong.connect();
+        }
+        relayed.relay("main", "app", wrong);
+        relayed.relay("main", "other", wrong);
+        assertEquals(
+                "0000000+0+",
+                delaysNs.stream().map(delayNs -> delayNs == 0 ? "0" : "+").collect(Collectors.joining()));
     }
 
     private Dialog begin(String certificateName) {

@@ -1,32 +1,32 @@
 package org.flotilladb.postgres.session;
 
-import java.util.stream.Collectors;
-import java.sql.Connection;
-import java.time.DateTimeException;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import org.flotilladb.postgres.wire.MessageBody;
-import org.flotilladb.postgres.wire.MessageOutput;
-import org.flotilladb.postgres.sql.NameRules;
-import org.jspecify.annotations.Nullable;
-import java.util.regex.Pattern;
-import org.flotilladb.postgres.wire.PgException;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Set;
-import org.flotilladb.engine.SqlToken;
 import java.sql.Statement;
-import org.flotilladb.postgres.value.TextFormat;
-import java.util.TreeSet;
+import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.flotilladb.engine.SqlToken;
+import org.flotilladb.postgres.sql.NameRules;
+import org.flotilladb.postgres.value.TextFormat;
+import org.flotilladb.postgres.wire.MessageBody;
+import org.flotilladb.postgres.wire.MessageOutput;
+import org.flotilladb.postgres.wire.PgException;
+import org.jspecify.annotations.Nullable;
 
 /** The settings of PostgreSQL that the port knows. As there, a rollback undoes SET. Used by the thread of its connection. */
-final class SessionSettings {
+final class ClientSettings {
     static final String ISOLATION = "default_transaction_isolation";
     static final String READ_ONLY = "default_transaction_read_only";
     static final Map<String, Integer> LEVELS = Map.of(
@@ -60,8 +60,18 @@ final class SessionSettings {
 
     /** The client learns each change of these. */
     private static final List<String> REPORTED = List.of(
-            "server_version", "server_encoding", "client_encoding", "DateStyle", "IntervalStyle", "TimeZone", "integer_datetimes",
-            "standard_conforming_strings", "application_name", READ_ONLY, "in_hot_standby", "is_superuser");
+            "server_version",
+            "server_encoding",
+            "client_encoding",
+            "DateStyle",
+            "IntervalStyle",
+            "TimeZone",
+            "integer_datetimes",
+            "standard_conforming_strings",
+            "application_name",
+            READ_ONLY,
+            "in_hot_standby",
+            "is_superuser");
 
     private final Connection connection;
     private final NameRules rules;
@@ -78,14 +88,25 @@ final class SessionSettings {
     private ZoneId zone = ZoneOffset.UTC;
     private List<String> searchPath = List.of();
 
-    SessionSettings(Connection connection, NameRules rules, String database, Map<String, String> ofLogin) throws SQLException {
+    ClientSettings(Connection connection, NameRules rules, String database, Map<String, String> ofLogin)
+            throws SQLException {
         this.connection = connection;
         this.rules = rules;
         this.database = database;
         CONFIRMED.forEach((name, meaning) -> values.put(name, meaning.get(0)));
         searchPath = List.of(rules.shown(connection.getSchema(), Set.of()));
         values.put("search_path", String.join("", searchPath));
-        values.putAll(Map.of("application_name", "", "client_min_messages", "notice", "statement_timeout", "0", ISOLATION, "read committed", READ_ONLY, "off"));
+        values.putAll(Map.of(
+                "application_name",
+                "",
+                "client_min_messages",
+                "notice",
+                "statement_timeout",
+                "0",
+                ISOLATION,
+                "read committed",
+                READ_ONLY,
+                "off"));
         apply("timezone", "UTC");
         for (Map.Entry<String, String> each : ofLogin.entrySet()) {
             apply(NameRules.lower(each.getKey()), each.getValue());
@@ -111,7 +132,10 @@ final class SessionSettings {
     }
 
     PgException unknown(String name) {
-        return new PgException("42704", "there is no setting " + PgException.quote(name) + " to use here; there are " + String.join(", ", names()));
+        return new PgException(
+                "42704",
+                "there is no setting " + PgException.quote(name) + " to use here; there are "
+                        + String.join(", ", names()));
     }
 
     /** Those that a client can set. */
@@ -169,22 +193,27 @@ final class SessionSettings {
         String word = NameRules.lower(value.strip());
         try {
             require(value.length() <= MAX_VALUE_CHARS);
-            values.put(name, switch (name) {
-                case "application_name", "client_min_messages" -> value;
-                case "timezone" -> applyZone(value.strip());
-                case "search_path" -> applySearchPath(value);
-                case "statement_timeout" -> applyTimeout(word);
-                case READ_ONLY -> TextFormat.flag(word) ? "on" : "off";
-                case ISOLATION -> {
-                    require(LEVELS.containsKey(word));
-                    yield word;
-                }
-                default -> confirmed(name, word);
-            });
+            values.put(
+                    name,
+                    switch (name) {
+                        case "application_name", "client_min_messages" -> value;
+                        case "timezone" -> applyZone(value.strip());
+                        case "search_path" -> applySearchPath(value);
+                        case "statement_timeout" -> applyTimeout(word);
+                        case READ_ONLY -> TextFormat.flag(word) ? "on" : "off";
+                        case ISOLATION -> {
+                            require(LEVELS.containsKey(word));
+                            yield word;
+                        }
+                        default -> confirmed(name, word);
+                    });
             hasChanged = true;
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
-            String advice = name.equals("timezone") ? "use a name such as Europe/Rome, or a number of hours" : "it stays " + values.get(name);
-            throw new PgException("22023", PgException.quote(value) + " is not supported for the setting " + name + ": " + advice);
+            String advice = name.equals("timezone")
+                    ? "use a name such as Europe/Rome, or a number of hours"
+                    : "it stays " + values.get(name);
+            throw new PgException(
+                    "22023", PgException.quote(value) + " is not supported for the setting " + name + ": " + advice);
         }
     }
 
@@ -201,16 +230,23 @@ final class SessionSettings {
     private String applyZone(String text) throws SQLException {
         ZoneId wanted;
         String name;
-        Matcher posix = Pattern.compile("(?i)(?:GMT|UTC)([+-])(\\d\\d?)(?::(\\d\\d))?").matcher(text);
+        Matcher posix =
+                Pattern.compile("(?i)(?:GMT|UTC)([+-])(\\d\\d?)(?::(\\d\\d))?").matcher(text);
         if (posix.matches() || text.matches("[+-]?\\d\\d?")) {
             int minutes = posix.matches()
-                    ? (Integer.parseInt(posix.group(2)) * 60 + (posix.group(3) == null ? 0 : Integer.parseInt(posix.group(3))))
+                    ? (Integer.parseInt(posix.group(2)) * 60
+                                    + (posix.group(3) == null ? 0 : Integer.parseInt(posix.group(3))))
                             * ("+".equals(posix.group(1)) ? -1 : 1)
                     : Integer.parseInt(text) * 60;
             wanted = ZoneOffset.ofTotalSeconds(minutes * 60);
-            name = minutes == 0 ? "UTC" : "GMT" + ZoneOffset.ofTotalSeconds(-minutes * 60).getId();
+            name = minutes == 0
+                    ? "UTC"
+                    : "GMT" + ZoneOffset.ofTotalSeconds(-minutes * 60).getId();
         } else {
-            name = ZoneId.getAvailableZoneIds().stream().filter(text::equalsIgnoreCase).findFirst().orElseThrow(IllegalArgumentException::new);
+            name = ZoneId.getAvailableZoneIds().stream()
+                    .filter(text::equalsIgnoreCase)
+                    .findFirst()
+                    .orElseThrow(IllegalArgumentException::new);
             wanted = ZoneId.of(name);
         }
         run("SET TIME ZONE '" + wanted.getId() + "'");
@@ -242,7 +278,9 @@ final class SessionSettings {
                 .filter(existing::contains)
                 .toList();
         if (path.isEmpty()) {
-            throw new PgException("3F000", "the search_path " + PgException.quote(text) + " names no schema that exists: \\dn lists them");
+            throw new PgException(
+                    "3F000",
+                    "the search_path " + PgException.quote(text) + " names no schema that exists: \\dn lists them");
         }
         run("SET SCHEMA " + NameRules.quoted(path.get(0)));
         run("SET SCHEMA_SEARCH_PATH " + path.stream().map(NameRules::quoted).collect(Collectors.joining(", ")));
