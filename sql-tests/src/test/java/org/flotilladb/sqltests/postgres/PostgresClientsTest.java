@@ -49,7 +49,8 @@ class PostgresClientsTest {
             assertEquals(0, certs.waitFor(120_000), certs.toString());
         }
         authority = folder.resolve("certs/127.0.0.1/ca.crt");
-        Files.writeString(folder.resolve("password"), "secret");
+        // Only its owner can read a temporary file, as a server demands.
+        String password = Files.writeString(Files.createTempFile(folder, "password", ""), "secret").toString();
         List<String> nodes = ReservedPorts.addresses(3);
         for (String node : nodes) {
             PROCESSES.add(PortProcess.start(
@@ -65,7 +66,7 @@ class PostgresClientsTest {
                     "--certs",
                     "certs/127.0.0.1",
                     "--admin-password-file",
-                    "password",
+                    password,
                     "--postgres"));
         }
         try (Connection admin = DriverManager.getConnection(

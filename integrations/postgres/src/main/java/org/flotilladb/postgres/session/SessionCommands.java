@@ -33,7 +33,7 @@ final class SessionCommands {
             "LOCK", "lock rows with SELECT ... FOR UPDATE");
 
     private final TransactionBlock transaction;
-    private final ClientSettings settings;
+    private final PgSettings settings;
     private final SessionObjects objects;
     private final MessageOutput out;
 
@@ -58,7 +58,7 @@ final class SessionCommands {
     private record Modes(
             @Nullable String isolation, @Nullable Boolean readOnly) {}
 
-    SessionCommands(TransactionBlock transaction, ClientSettings settings, SessionObjects objects, MessageOutput out) {
+    SessionCommands(TransactionBlock transaction, PgSettings settings, SessionObjects objects, MessageOutput out) {
         this.transaction = transaction;
         this.settings = settings;
         this.objects = objects;
@@ -166,7 +166,7 @@ final class SessionCommands {
             if (in.is(at, "ISOLATION", "LEVEL")) {
                 int end = Math.min(in.size(), at + (in.is(at + 2, "SERIALIZABLE") ? 3 : 4));
                 isolation = NameRules.lower(TokenList.text(in.range(at + 2, end)));
-                if (!ClientSettings.LEVELS.containsKey(isolation)) {
+                if (!PgSettings.LEVELS.containsKey(isolation)) {
                     throw syntaxError(in, at + 2);
                 }
                 at = end;
@@ -187,10 +187,10 @@ final class SessionCommands {
             Modes modes = modes(in, 5);
             return withName("", "SET", name -> {
                 if (modes.isolation() != null) {
-                    settings.set(ClientSettings.ISOLATION, modes.isolation(), false);
+                    settings.set(PgSettings.ISOLATION, modes.isolation(), false);
                 }
                 if (modes.readOnly() != null) {
-                    settings.set(ClientSettings.READ_ONLY, modes.readOnly().toString(), false);
+                    settings.set(PgSettings.READ_ONLY, modes.readOnly().toString(), false);
                 }
             });
         }

@@ -33,7 +33,7 @@ final class StatementPlanner implements AutoCloseable {
     private static final long RESULT_BYTES = 1 << 20;
 
     final NameRules rules;
-    final ClientSettings settings;
+    final PgSettings settings;
     final TransactionBlock transaction;
     final SessionObjects objects;
 
@@ -53,7 +53,7 @@ final class StatementPlanner implements AutoCloseable {
         this.out = out;
         this.catalogLimits = catalogLimits;
         rules = NameRules.of(login.connection());
-        settings = new ClientSettings(login.connection(), rules, login.database(), login.settings());
+        settings = new PgSettings(login.connection(), rules, login.database(), login.settings());
         transaction = new TransactionBlock(login.connection(), settings);
         objects = new SessionObjects(memory);
         commands = new SessionCommands(transaction, settings, objects, out);

@@ -29,7 +29,7 @@ final class TransactionBlock {
     private record NamedSavepoint(String name, Savepoint point) {}
 
     private final Connection connection;
-    private final ClientSettings settings;
+    private final PgSettings settings;
     private final List<NamedSavepoint> savepoints = new ArrayList<>();
     private State state = State.IDLE;
 
@@ -47,7 +47,7 @@ final class TransactionBlock {
 
     private int jdbcLevel = Connection.TRANSACTION_READ_COMMITTED;
 
-    TransactionBlock(Connection connection, ClientSettings settings) throws SQLException {
+    TransactionBlock(Connection connection, PgSettings settings) throws SQLException {
         this.connection = connection;
         this.settings = settings;
         connection.setAutoCommit(true);
@@ -68,13 +68,13 @@ final class TransactionBlock {
     }
 
     String isolation() throws PgException {
-        return isolation != null ? isolation : settings.get(ClientSettings.ISOLATION);
+        return isolation != null ? isolation : settings.get(PgSettings.ISOLATION);
     }
 
     boolean isReadOnly() throws PgException {
         return readOnly != null
                 ? readOnly
-                : settings.get(ClientSettings.READ_ONLY).equals("on");
+                : settings.get(PgSettings.READ_ONLY).equals("on");
     }
 
     void checkNotFailed() throws PgException {
@@ -92,7 +92,7 @@ final class TransactionBlock {
         state = state == State.IDLE && !isAlone ? State.IMPLICIT : state;
         isolation = isolation();
         readOnly = isReadOnly();
-        int level = ClientSettings.LEVELS.getOrDefault(isolation, jdbcLevel);
+        int level = PgSettings.LEVELS.getOrDefault(isolation, jdbcLevel);
         if (level != jdbcLevel) {
             connection.setTransactionIsolation(level);
             jdbcLevel = level;

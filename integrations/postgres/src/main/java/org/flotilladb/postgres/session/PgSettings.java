@@ -26,7 +26,7 @@ import org.flotilladb.postgres.wire.PgException;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of PostgreSQL that the port knows. As there, a rollback undoes SET. Used by the thread of its connection. */
-final class ClientSettings {
+final class PgSettings {
     static final String ISOLATION = "default_transaction_isolation";
     static final String READ_ONLY = "default_transaction_read_only";
     static final Map<String, Integer> LEVELS = Map.of(
@@ -88,7 +88,7 @@ final class ClientSettings {
     private ZoneId zone = ZoneOffset.UTC;
     private List<String> searchPath = List.of();
 
-    ClientSettings(Connection connection, NameRules rules, String database, Map<String, String> ofLogin)
+    PgSettings(Connection connection, NameRules rules, String database, Map<String, String> ofLogin)
             throws SQLException {
         this.connection = connection;
         this.rules = rules;
