@@ -141,6 +141,16 @@ class PortStatementsTest {
     }
 
     @Test
+    void pgjdbcPreparesAStaleQueryAgain() throws Exception {
+        run(port.admin, "INSERT INTO items VALUES (1)");
+        try (Connection client = port.client("app", "pw", "&prepareThreshold=1")) {
+            assertEquals("1", rows(client, "SELECT * FROM items"));
+            run(port.admin, "ALTER TABLE items ADD COLUMN n INT DEFAULT 2");
+            assertEquals("1,2", rows(client, "SELECT * FROM items"));
+        }
+    }
+
+    @Test
     void cancellationAndTimeoutEndAStatement() throws Exception {
         try (Connection client = port.client();
                 Statement slow = client.createStatement()) {

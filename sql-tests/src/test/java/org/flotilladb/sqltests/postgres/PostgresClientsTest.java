@@ -50,7 +50,8 @@ class PostgresClientsTest {
         }
         authority = folder.resolve("certs/127.0.0.1/ca.crt");
         // Only its owner can read a temporary file, as a server demands.
-        String password = Files.writeString(Files.createTempFile(folder, "password", ""), "secret").toString();
+        String password = Files.writeString(Files.createTempFile(folder, "password", ""), "secret")
+                .toString();
         List<String> nodes = ReservedPorts.addresses(3);
         for (String node : nodes) {
             PROCESSES.add(PortProcess.start(

@@ -222,9 +222,7 @@ final class StatementPlanner implements AutoCloseable {
                     isSame = columns.get(i).describes(shape, i + 1);
                 }
                 if (!isSame) {
-                    throw new PgException(
-                            "0A000",
-                            "cached plan must not change result type: its table has changed, so prepare it again");
+                    throw new PgException("0A000", PgException.STALE_PLAN);
                 }
             }
 

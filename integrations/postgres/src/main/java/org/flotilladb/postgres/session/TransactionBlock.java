@@ -72,9 +72,7 @@ final class TransactionBlock {
     }
 
     boolean isReadOnly() throws PgException {
-        return readOnly != null
-                ? readOnly
-                : settings.get(PgSettings.READ_ONLY).equals("on");
+        return readOnly != null ? readOnly : settings.get(PgSettings.READ_ONLY).equals("on");
     }
 
     void checkNotFailed() throws PgException {

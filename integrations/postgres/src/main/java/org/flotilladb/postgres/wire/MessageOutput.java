@@ -52,10 +52,12 @@ public final class MessageOutput {
 
     /** Sends the error at once. */
     public void error(PgException e) throws IOException {
-        send(
-                'E',
-                report(e.isFatal() ? "FATAL" : "ERROR", e.getSQLState(), String.valueOf(e.getMessage()))
-                        .int8(0));
+        MessageBody report = report(e.isFatal() ? "FATAL" : "ERROR", e.getSQLState(), String.valueOf(e.getMessage()));
+        if (PgException.STALE_PLAN.equals(e.getMessage())) {
+            // pgjdbc recognizes the error by the routine that reports it in PostgreSQL.
+            report.int8('R').string("RevalidateCachedQuery");
+        }
+        send('E', report.int8(0));
         flush();
     }
 

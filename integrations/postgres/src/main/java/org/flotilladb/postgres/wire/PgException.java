@@ -6,6 +6,9 @@ import java.sql.SQLException;
 public final class PgException extends SQLException {
     private static final long serialVersionUID = 1;
 
+    /** Drivers recognize this text, and then prepare the statement again. */
+    public static final String STALE_PLAN = "cached plan must not change result type";
+
     private final boolean isFatal;
 
     public PgException(String state, String message) {
