@@ -2,6 +2,7 @@ package org.flotilladb.sqltests.host;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -99,6 +100,40 @@ class ErrorsInThreadsTest {
         open("jdbc:flotilla://" + peers + "/main;SQL_AT=CLIENT");
         open("jdbc:flotilla://" + peers + "/main;SQL_AT=NODE");
         outlastErrors("main", "flotilla-store", "flotilla-sync", "flotilla-client-timer", "flotilla-session");
+    }
+
+    @Test
+    void sessionLosesItsLocksIfItsOperationGetsNoThread() throws SQLException {
+        String address = ReservedPorts.address();
+        FlotillaDataSource node = parts.keep(new FlotillaDataSource(
+                "jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + address + ";PEERS=" + address
+                        + ";SERVE_SESSIONS=TRUE",
+                "",
+                ""));
+        assertEquals("", failure(node, "CREATE TABLE t (id INT PRIMARY KEY) AS VALUES 1"));
+        Connection remote = parts.keep(DriverManager.getConnection("jdbc:flotilla://" + address + "/main;SQL_AT=NODE"));
+        remote.setAutoCommit(false);
+        remote.createStatement().execute("SELECT * FROM t WHERE id = 1 FOR UPDATE");
+
+        faults.arm(FaultPoint.SCHEDULING, "flotilla-session", 1);
+        assertThrows(SQLException.class, () -> remote.createStatement().execute("SELECT * FROM t"));
+
+        long deadlineNs = System.nanoTime() + PATIENCE.toNanos();
+        String failure;
+        do {
+            failure = failure(node, "DELETE FROM t");
+        } while (!failure.isEmpty() && System.nanoTime() - deadlineNs < 0);
+        assertEquals("", failure);
+    }
+
+    /** Returns an empty text if the statement succeeds. */
+    private static String failure(FlotillaDataSource database, String sql) {
+        try (Connection connection = database.getConnection()) {
+            connection.createStatement().execute(sql);
+            return "";
+        } catch (SQLException e) {
+            return e.toString();
+        }
     }
 
     @Test

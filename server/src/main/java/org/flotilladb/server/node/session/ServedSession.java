@@ -77,6 +77,9 @@ final class ServedSession {
 
     private final SessionOwner owner;
     private final long answerTimeoutMs;
+    /** Exists beforehand, so that a full heap cannot keep an ended session open. */
+    private final Runnable closing = this::closeEngine;
+
     private volatile @Nullable SessionOperations operations;
     private volatile @Nullable Operation running;
 
@@ -114,7 +117,7 @@ final class ServedSession {
     /** Takes the request of an operation, or an answer. */
     void receive(SessionRequest request, Responder from) {
         String gone;
-        Operation begun = null;
+        Runnable task = null;
         synchronized (this) {
             if (whyEnded == null && request.hasAnswer() && running != null && responder == null) {
                 responder = from;
@@ -126,18 +129,19 @@ final class ServedSession {
                     ? "the request is out of turn"
                     : whyEnded;
             if (gone == null) {
+                // What needs memory comes first: an operation that is noted must also run.
+                Operation begun = new Operation(request.getOperation());
+                task = () -> run(request, begun);
                 responder = from;
-                begun = new Operation(request.getOperation());
                 running = begun;
             }
         }
-        if (begun == null) {
+        if (task == null) {
             end(String.valueOf(gone));
             respond(from, SessionResponse.newBuilder().setGone(gone).setIsTerminated(isTerminated));
             return;
         }
-        Operation operation = begun;
-        owner.execute(() -> run(request, operation));
+        owner.execute(task);
     }
 
     private void run(SessionRequest request, Operation operation) {
@@ -429,7 +433,7 @@ final class ServedSession {
             abort(operation, HostedSession.cancellation());
         } else {
             hold(false);
-            owner.execute(this::closeEngine);
+            owner.execute(closing);
         }
     }
 

@@ -64,6 +64,7 @@ public final class SessionHost implements AutoCloseable {
     private volatile long abandoned;
     private volatile boolean isLeaving;
     private volatile boolean closed;
+    private volatile Consumer<Error> onError = error -> {};
 
     /**
      * @param address of this node
@@ -81,6 +82,7 @@ public final class SessionHost implements AutoCloseable {
 
     /** Sets the listener for an Error that has left a session without an answer or an end. */
     public void onError(Consumer<Error> listener) {
+        onError = listener;
         threads.onError(listener);
     }
 
@@ -200,7 +202,13 @@ public final class SessionHost implements AutoCloseable {
 
             @Override
             public void execute(Runnable task) {
-                threads.execute(task);
+                try {
+                    threads.execute(task);
+                } catch (Error e) {
+                    // The session already counts on the task, so nothing else would end it or release its locks.
+                    onError.accept(e);
+                    throw e;
+                }
             }
         }
     }
