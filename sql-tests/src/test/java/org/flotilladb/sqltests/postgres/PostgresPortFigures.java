@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("figures")
 class PostgresPortFigures {
     private static final int ROWS = 100_000;
-    private static final int WARM_ROUNDS = 4;
+    private static final int WARM_ROUNDS = Integer.getInteger("flotilla.rounds", 25);
     private static final int ROUNDS = 5;
     private static final long ROUND_NS = 1_000_000_000;
 
