@@ -38,7 +38,7 @@ public final class BackupCommand implements Callable<Integer> {
             description = "A directory or a file, also in a bucket: s3://BUCKET/PREFIX.")
     private String target;
 
-    @Option(names = "--full", description = "Store all data, also if the directory has an earlier backup.")
+    @Option(names = "--full", description = "Store all data, even if the directory has an earlier backup.")
     private boolean full;
 
     @Mixin
@@ -59,19 +59,11 @@ public final class BackupCommand implements Callable<Integer> {
             info = connection.unwrap(DatabaseBackups.class).take(target, full, threadCount, bar);
         }
         System.out.println("Wrote " + info.file() + ": " + info.summary() + ".");
-        if (!NodeAddresses.isUrl(url)) {
-            printOtherDatabases(info.database());
+        for (String name : connections.otherDatabases("backup", url)) {
+            System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
+                    + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
+                    + ErrorFormatter.oneLine(name));
         }
         return 0;
-    }
-
-    private void printOtherDatabases(String saved) throws SQLException {
-        for (String name : connections.databases("backup", url)) {
-            if (!name.equals(saved)) {
-                System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
-                        + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
-                        + ErrorFormatter.oneLine(name));
-            }
-        }
     }
 }

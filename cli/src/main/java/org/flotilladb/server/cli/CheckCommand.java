@@ -12,6 +12,7 @@ import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NoMajorityException;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -31,7 +32,7 @@ final class CheckCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "URL",
-            description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster.")
+            description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster for its oldest database.")
     private String url;
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "TABLE", description = "One table only.")
@@ -45,6 +46,11 @@ final class CheckCommand implements Callable<Integer> {
         String function = table == null ? "FLOTILLA_CHECK()" : "FLOTILLA_CHECK(?)";
         try (Connection connection = connections.openExisting("check", url);
                 PreparedStatement statement = connection.prepareStatement("SELECT * FROM " + function)) {
+            for (String name : connections.otherDatabases("check", url)) {
+                System.err.println("Warning: the database " + ErrorFormatter.oneLine(name)
+                        + " was not checked. Check it with the URL " + NodeAddresses.url("check", url) + "/"
+                        + ErrorFormatter.oneLine(name));
+            }
             if (table != null) {
                 statement.setString(1, table);
             }

@@ -54,7 +54,7 @@ final class StatusCommand implements Callable<Integer> {
     private int printReadiness() throws SQLException {
         String missing = connections.notReady("status", url);
         if (missing != null) {
-            throw new CliException("Not ready: " + missing + ".");
+            throw new CliException("Not ready: " + missing + (missing.endsWith(".") ? "" : "."));
         }
         System.out.println("Ready: all Regions have all their replicas.");
         return 0;

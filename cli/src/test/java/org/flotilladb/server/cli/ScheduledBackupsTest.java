@@ -190,6 +190,9 @@ class ScheduledBackupsTest {
                 .getMessage();
         assertTrue(refusal.contains("waits for its restore"), refusal);
         assertFalse(instances.get(0).isReady());
+        CapturedMain status = CapturedMain.run("status", address.get(0), "--ready");
+        assertEquals(1, status.code(), status.out());
+        assertTrue(status.err().contains("waits for its restore"), status.err());
         try (Connection original = DriverManager.getConnection("jdbc:flotilla:mem:main")) {
             value(original, "CREATE TABLE t AS SELECT 7 id");
             scheduleAndAwait(original);
@@ -292,6 +295,8 @@ class ScheduledBackupsTest {
         CapturedMain backup = CapturedMain.run(
                 "backup", addresses.get(0), folder.resolve("main.backup").toString());
         assertTrue(backup.err().contains("does not contain the database shop"), backup.toString());
+        CapturedMain check = CapturedMain.run("check", addresses.get(0));
+        assertTrue(check.err().contains("the database shop was not checked"), check.toString());
         for (Connection connection : old) {
             connection.close();
         }

@@ -287,6 +287,9 @@ public final class NodeReports {
             if (isCutOff(report.status)) {
                 return host + " does not reach a majority of the nodes";
             }
+            if (!report.status.getPendingRestore().isEmpty()) {
+                return report.status.getPendingRestore();
+            }
         }
         return null;
     }

@@ -170,6 +170,18 @@ public final class ConnectionOptions {
         });
     }
 
+    /** Returns the databases that a command leaves out because {@code given} has only addresses, and so selects the oldest one. */
+    public List<String> otherDatabases(String command, String given) throws SQLException {
+        try {
+            return NodeAddresses.isUrl(given)
+                    ? List.of()
+                    : databases(command, given).stream().skip(1).toList();
+        } catch (KeysRefusedException e) {
+            // This user may not list them.
+            return List.of();
+        }
+    }
+
     /** Returns the URL of the existing database; null for a cluster without a database. */
     private String existing(String command, String given) throws SQLException {
         if (NodeAddresses.isUrl(given)) {

@@ -258,6 +258,7 @@ public final class NodeBackups implements AutoCloseable {
 
     public void describe(NodeStatusResponse.Builder status) {
         status.setFailingBackups(schedules.failingCount()).addAllBackupPlaces(places);
+        store.gate().forbiddenInsert().ifPresent(status::setPendingRestore);
     }
 
     /** Does not block. */
@@ -284,7 +285,7 @@ public final class NodeBackups implements AutoCloseable {
             return CompletableFuture.completedFuture(
                     System.nanoTime() - before.beganNs < MAX_CHECK_NS
                             ? before.earlier
-                            : "The place of the backups does not answer: check its volume, or the network.");
+                            : "The backup location does not answer: check its volume, or the network.");
         }
         String earlier = before == null ? "" : before.problem.join();
         // A failure of the cluster says nothing about the place.
