@@ -15,7 +15,7 @@ async function refresh() {
   const backups = await attempt('backups');
   const schedules = await attempt('schedules');
   const subscriptions = await attempt('subscriptions');
-  show(root, card('Backup schedules', table(backups, ['No backups are scheduled. To take one each hour and keep 24: ', code("CALL FLOTILLA_SCHEDULE_BACKUP('/backups', '1h', 24)")], [
+  show(root, card('Backup schedules', table(backups, ['No backups are scheduled. For continuous backups, add ', code('BACKUPS=LOCATION'), ' to the URL, or start the servers with ', code('--backups LOCATION'), '.'], [
     ['Database', each => each.DATABASE_NAME],
     ['Schedule', each => each.SCHEDULE],
     ['Last backup', each => [state(each), each.AGE_SECONDS != null && ` ${duration(1000 * each.AGE_SECONDS)} ago`], 'unbroken'],

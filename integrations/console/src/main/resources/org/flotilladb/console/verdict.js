@@ -91,7 +91,7 @@ export function findings(health, data, others) {
     level: 'good',
     sentence: `All is well: ${nodes}, and the database serves.`,
     remedy: data.replication.error ? 'Only administrators see disks, replicas, jobs and backups, and the other databases, so these are not checked.'
-      : `${plural(data.replication[0].REGIONS, 'Region')} · ${plural(data.instances.length, 'instance')} · ${plural(data.sessions.length, 'session')}`
+      : `${plural(data.replication[0].REGIONS, 'Region')} · ${plural(data.instances.length, 'instance')} · ${plural(data.instances.reduce((sum, each) => sum + Number(each.SESSIONS ?? 0), 0), 'session')}`
         + (historyMs ? ` · ${duration(historyMs)} of history` : '')
         + (data.backups.length ? '' : ' · no backup schedule') + (others.size ? ` · ${plural(others.size + 1, 'database')}` : '') + unchecked.join(''),
   }];
