@@ -82,7 +82,7 @@ public final class DatabaseRestores {
                         .replace(File.separatorChar, '/')
                         .startsWith(url.path().toString().replace(File.separatorChar, '/') + "/")) {
             throw UrlSettings.error(
-                    "BACKUPS lies in the data directory, and would be lost with it: choose another place.");
+                    "BACKUPS lies in the data directory, and would be lost with it: choose another location.");
         }
         if (url.flag(UrlSetting.IFEXISTS) && !SqlDatabases.names(keySpace).contains(name)) {
             return null;

@@ -112,7 +112,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         }
         for (UrlSetting flag : List.of(UrlSetting.RESTORE_REQUIRED, UrlSetting.COPY)) {
             if (places == 0 && "TRUE".equals(settings.get(flag))) {
-                throw malformed(url, flag.key() + " needs RESTORE_FROM or BACKUPS with the place of the backups");
+                throw malformed(url, flag.key() + " needs RESTORE_FROM or BACKUPS with the backup location");
             }
         }
         return locate(url, kind, location.substring(kind.form.length()), settings);

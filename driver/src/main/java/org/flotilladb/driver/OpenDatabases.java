@@ -384,7 +384,7 @@ final class OpenDatabases {
     static void installShutdownHook() throws SQLException {
         synchronized (OPEN) {
             if (ended) {
-                throw new SQLException("The process is ending and opens no databases.", "08001");
+                throw new SQLException("The process is shutting down and opens no databases.", "08001");
             }
             PROCESS_END.watch();
         }

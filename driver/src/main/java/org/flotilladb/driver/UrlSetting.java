@@ -30,12 +30,12 @@ public enum UrlSetting {
             Scope.RESTORE,
             Type.FLAG,
             "FALSE",
-            "The database is a [copy](backup.md#fill-a-staging-system): it writes nothing to BACKUPS or RESTORE_FROM, and its scheduled statements are paused"),
+            "The database is a [staging copy](backup.md#fill-a-staging-system): it writes nothing to BACKUPS or RESTORE_FROM, and its scheduled statements are paused"),
     RESTORE_FROM(
             Scope.RESTORE,
             Type.TEXT,
             "",
-            "Like BACKUPS, but it [only restores](backup.md#restore-at-the-start), and sets no schedule. It may name a file"),
+            "Like BACKUPS, but it [only restores](backup.md#restore-without-taking-backups), and sets no schedule. It may name a file"),
     RESTORE_REQUIRED(
             Scope.RESTORE,
             Type.FLAG,
@@ -60,7 +60,7 @@ public enum UrlSetting {
             Scope.OPEN,
             Type.NUMBER,
             "0",
-            "Seconds that a database stays open after its last connection; -1: until the process ends"),
+            "Seconds that a database stays open after its last connection; -1: until the process stops"),
     DB_CLOSE_ON_EXIT(Scope.OPEN, Type.FLAG, "TRUE", "No effect: a database closes after the shutdown hooks"),
     OPERATION_TIMEOUT_MS(
             Scope.CLUSTER,
@@ -135,7 +135,7 @@ public enum UrlSetting {
             Scope.NODE,
             Type.FLAG,
             "FALSE",
-            "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
+            "The directory does not outlive the process. The node leaves the cluster when it shuts down, and is replaced when it is killed"),
     ALLOW_JAVA(
             Scope.NODE,
             Type.FLAG,
@@ -145,7 +145,7 @@ public enum UrlSetting {
             Scope.NODE,
             Type.TEXT,
             "",
-            "Further [places](backup.md#allowed-places) besides BACKUPS and RESTORE_FROM in and below which schedules may write backups, separated by commas"),
+            "Further [backup locations](backup.md#allowed-locations) besides BACKUPS and RESTORE_FROM in and below which schedules may write backups, separated by commas"),
     HTTP(
             Scope.NODE,
             Type.TEXT,
@@ -214,7 +214,7 @@ public enum UrlSetting {
     DEFAULT_NULL_ORDERING(
             Scope.DATABASE, Type.TEXT, "LOW", "Where NULL sorts by default", "LOW", "HIGH", "FIRST", "LAST"),
     IGNORECASE(Scope.DATABASE, Type.FLAG, "FALSE", "VARCHAR columns of new tables ignore case"),
-    COLLATION(Scope.DATABASE, Type.TEXT, "OFF", "How texts of a new database are compared"),
+    COLLATION(Scope.DATABASE, Type.TEXT, "OFF", "How the strings of a new database are compared"),
     ZERO_BASED_ENUMS(Scope.DATABASE, Type.FLAG, "FALSE", "Values of ENUM count from 0"),
     DEFAULT_ESCAPE(Scope.DATABASE, Type.TEXT, "\\", "The escape character of LIKE"),
     OPTIMIZE_REUSE_RESULTS(Scope.DATABASE, Type.FLAG, "TRUE", "Reuse the result of the same query on the same data"),

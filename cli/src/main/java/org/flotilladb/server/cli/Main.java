@@ -215,7 +215,7 @@ public final class Main implements Runnable {
                     + (command.getCommand() instanceof ShellCommand
                             ? "put -c before SQL and -f before a file, and "
                             : "")
-                    + "use quotes for an argument with blanks";
+                    + "use quotes for an argument with spaces";
         }
         List<String> near = e.getSuggestions();
         return "there is no command '" + argument + "'; "

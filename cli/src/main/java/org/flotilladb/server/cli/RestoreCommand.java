@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The command {@code restore} creates a database from a backup. It also lists and verifies backups. */
 @Command(
         name = "restore",
-        description = "Create a database from a backup, or take a database back to an earlier second.",
+        description = "Create a database from a backup, or return a database to an earlier point in time.",
         footer = {"", "The database appears only when it is complete. It has the users and passwords of the backup."})
 public final class RestoreCommand implements Callable<Integer> {
     @Parameters(

@@ -104,24 +104,25 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--ephemeral",
             description =
-                    "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed.")
+                    "The directory does not outlive the process. The node leaves the cluster when it shuts down, and is replaced when it is killed.")
     private boolean ephemeral;
 
     @Option(
             names = "--backups",
-            paramLabel = "[NAME=]PLACE",
+            paramLabel = "[NAME=]LOCATION",
             description =
                     "Directory or s3:// location that keeps the backups and all changes of all databases, and restores them if the cluster is empty. With NAME=, it is that of one database.")
     private List<String> backups = List.of();
 
     @Option(
             names = "--copy",
-            description = "With --backups: restore, but write nothing there, and pause the scheduled statements.")
+            description =
+                    "With --backups: start a staging copy, which restores the backups, writes nothing there, and pauses the scheduled statements.")
     private boolean copy;
 
     @Option(
             names = "--restore-required",
-            description = "With --backups: fail if a place has no backup, instead of beginning an empty database.")
+            description = "With --backups: fail if the location has no backup, instead of beginning an empty database.")
     private boolean restoreRequired;
 
     @Option(
@@ -320,7 +321,7 @@ final class ServerCommand implements Callable<Integer> {
 
     private Map<String, RestoreSource> restores() throws SQLException {
         if (backups.isEmpty() && (copy || restoreRequired)) {
-            throw new UsageException("--copy and --restore-required need --backups with the place of the backups");
+            throw new UsageException("--copy and --restore-required need --backups with the backup location");
         }
         Map<String, RestoreSource> sources = new HashMap<>();
         for (String each : backups) {
@@ -331,8 +332,8 @@ final class ServerCommand implements Callable<Integer> {
                             parts[0],
                             new RestoreSource(StoredBackups.absolute(parts[1]) + "/", mode, restoreRequired, !isNamed))
                     != null) {
-                throw new UsageException("--backups names two places for the database " + parts[0]
-                        + ": PLACE covers all databases, and NAME=PLACE one other than main");
+                throw new UsageException("--backups names two locations for the database " + parts[0]
+                        + ": LOCATION covers all databases, and NAME=LOCATION one other than main");
             }
         }
         return sources;

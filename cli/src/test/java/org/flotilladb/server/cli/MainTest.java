@@ -115,7 +115,7 @@ class MainTest {
                 "sail                            | flotilla: there is no command 'sail'; there are demo, server, shell, console, postgres, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench, classpath, completion, simulate, history. See 'flotilla --help'.",
                 "--verison                       | flotilla: there is no option '--verison'; did you mean --version? See 'flotilla --help'.",
                 "shell jdbc:h2:mem: --comand X   | flotilla: there is no option '--comand'; did you mean --command? See 'flotilla shell --help'.",
-                "shell jdbc:h2:mem: SELECT       | flotilla: 'SELECT' is one argument too many; put -c before SQL and -f before a file, and use quotes for an argument with blanks. See 'flotilla shell --help'.",
+                "shell jdbc:h2:mem: SELECT       | flotilla: 'SELECT' is one argument too many; put -c before SQL and -f before a file, and use quotes for an argument with spaces. See 'flotilla shell --help'.",
                 "shell jdbc:h2:mem: -f           | flotilla: Missing required parameter for option '--file' (FILE). See 'flotilla shell --help'.",
                 "server --data d --listen here --peers here | flotilla: --listen wants HOST:PORT with a port from 1 to 65535, for example 127.0.0.1:7411, but got 'here'",
                 "server --data d --listen 127.0.0.1:1 --label rack=1 | flotilla: --label rack=1: there is no label rack, only zone and host, such as --label zone=a",

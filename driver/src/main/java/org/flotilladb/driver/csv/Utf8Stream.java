@@ -93,7 +93,7 @@ final class Utf8Stream extends InputStream {
     }
 
     private CsvException unreadable() {
-        return new CsvException(name + " is not a text in " + decoder.charset() + ": byte 0x"
+        return new CsvException(name + " is not text in " + decoder.charset() + ": byte 0x"
                 + String.format("%02X", encoded.get(encoded.position())) + " at position " + position
                 + " belongs to no character. Programs on Windows often write windows-1252; name the encoding: CSVREAD('"
                 + name

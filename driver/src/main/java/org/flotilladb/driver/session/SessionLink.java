@@ -491,7 +491,7 @@ final class SessionLink {
         return reply.response().hasSessionResponse()
                 ? reply.response().getSessionResponse().getGone()
                 : address
-                        + " is ending, runs an earlier release, or is part of an application without SERVE_SESSIONS=TRUE";
+                        + " is shutting down, runs an earlier release, or is part of an application without SERVE_SESSIONS=TRUE";
     }
 
     /** Throws if the nodes do not accept the user, or if the caller is cancelled. */

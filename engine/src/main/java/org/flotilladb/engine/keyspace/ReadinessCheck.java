@@ -83,7 +83,7 @@ public final class ReadinessCheck {
                 return name(id) + " has sent no heartbeat to the Placement Driver yet";
             }
             if (store.state().equals(ENDING)) {
-                return name(id) + " is ending";
+                return name(id) + " is shutting down";
             }
             if (store.state().equals("WITHOUT_LEADERS")) {
                 return name(id) + " is prepared for a restart";
@@ -96,7 +96,7 @@ public final class ReadinessCheck {
                 stores.values().stream().filter(StoreLine::placement).toList();
         for (StoreLine member : members) {
             if (isLost(member.id())) {
-                return name(member.id()) + " is silent or ending, so the cluster cannot spare another node";
+                return name(member.id()) + " is silent or shutting down, so the cluster cannot spare another node";
             }
         }
         int wanted = usableStores() < 3 ? 1 : 3;

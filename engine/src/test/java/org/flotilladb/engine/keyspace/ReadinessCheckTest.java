@@ -59,7 +59,7 @@ class ReadinessCheckTest {
     @Test
     void unresponsiveStoreWithReplicasIsMissing() {
         stores.set(2, store(3, "UP", false));
-        assertEquals("n3 is silent or ending, so the cluster cannot spare another node", missing(1L));
+        assertEquals("n3 is silent or shutting down, so the cluster cannot spare another node", missing(1L));
         assertEquals("n3 has sent no heartbeat to the Placement Driver yet", missing(3L));
     }
 
@@ -73,10 +73,10 @@ class ReadinessCheckTest {
     @Test
     void voterThatEndsOrHasMissedHeartbeatsIsMissing() {
         stores.set(2, store(3, "ENDING", true));
-        assertEquals("n3 is silent or ending, so the cluster cannot spare another node", missing(1L));
-        assertEquals("n3 is ending", missing(3L));
+        assertEquals("n3 is silent or shutting down, so the cluster cannot spare another node", missing(1L));
+        assertEquals("n3 is shutting down", missing(3L));
         stores.set(2, new StoreLine(3, "n3", "UP", true, 4000, "", 1, 0, 0, 0, 0, 0, 0, true));
-        assertEquals("n3 is silent or ending, so the cluster cannot spare another node", missing(1L));
+        assertEquals("n3 is silent or shutting down, so the cluster cannot spare another node", missing(1L));
     }
 
     @Test

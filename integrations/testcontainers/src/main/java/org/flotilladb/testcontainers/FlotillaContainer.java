@@ -226,7 +226,7 @@ public class FlotillaContainer extends JdbcDatabaseContainer<FlotillaContainer> 
         }
         if (!isRunning()) {
             throw new IllegalStateException(
-                    "The container does not run: call start() first. If it has ended, getLogs() says why.");
+                    "The container does not run: call start() first. If it has stopped, getLogs() says why.");
         }
         return node;
     }

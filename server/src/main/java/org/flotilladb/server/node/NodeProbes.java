@@ -125,7 +125,7 @@ final class NodeProbes {
     private CompletableFuture<Optional<String>> whyNotReady() {
         Running node = running;
         if (node != null && node.departure.hasBegun() && whyNotLive().isEmpty()) {
-            return CompletableFuture.completedFuture(Optional.of("this node is ending"));
+            return CompletableFuture.completedFuture(Optional.of("this node is shutting down"));
         }
         return readiness.ask().thenApply(why -> {
             if (why.isEmpty()) {

@@ -54,6 +54,6 @@ class RollingDeploymentTest extends BankDeployment {
 
         end(2, false);
         Instance last = end(1, false).get(0);
-        assertTrue(last.process.toString().contains("THE DATA END WITH THIS NODE"), last.process::toString);
+        assertTrue(last.process.toString().contains("THE DATA ARE LOST WHEN THIS NODE STOPS"), last.process::toString);
     }
 }

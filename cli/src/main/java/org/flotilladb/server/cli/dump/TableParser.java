@@ -245,7 +245,7 @@ final class TableParser {
         if (column != null && name.equalsIgnoreCase("NOCASE")) {
             column.ignoreCase(caseConflicts);
         } else if (!name.matches("(?i).*_bin|binary|C|POSIX|default")) {
-            report.leftOut(line, "the collation " + name + ": case and accents matter when texts are compared");
+            report.leftOut(line, "the collation " + name + ": case and accents matter when strings are compared");
         }
     }
 

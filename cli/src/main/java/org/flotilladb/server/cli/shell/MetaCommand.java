@@ -37,7 +37,7 @@ public enum MetaCommand {
     TIMING("\\timing .timer", "[on|off]", "show the time of each statement"),
     SET("\\set", "[NAME [VALUE]]", "set a variable for :NAME, :'NAME' and :\"NAME\""),
     UNSET("\\unset", "NAME", "remove a variable"),
-    ECHO("\\echo", "[TEXT]", "print a text"),
+    ECHO("\\echo", "[TEXT]", "print the text"),
     SYNTAX("\\h \\help", "[TOPIC]", "show the syntax of a statement or function"),
     HELP("\\? .help", "", "show this help"),
     QUIT("\\q \\quit .quit .exit", "", "leave; also exit, quit and Ctrl-D");

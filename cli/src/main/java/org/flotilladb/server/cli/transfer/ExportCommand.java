@@ -206,7 +206,7 @@ public final class ExportCommand implements Callable<Integer> {
             return count;
         } catch (MalformedInputException e) {
             throw new CliException(
-                    "a text has half of a surrogate pair, which UTF-8 cannot store; correct it, or omit it with --query",
+                    "a string has half of a surrogate pair, which UTF-8 cannot store; correct it, or omit it with --query",
                     e);
         }
     }

@@ -93,7 +93,7 @@ public final class IndexRebuild {
             return false;
         }
         String name = mirror.owner().name();
-        LOG.info("Rebuilding the indexes of {}: this process orders texts in another way", name);
+        LOG.info("Rebuilding the indexes of {}: this process orders strings in another way", name);
         try {
             IndexRebuild rebuild = new IndexRebuild(mirror, mirror.keeper(), List.of());
             rebuild.run();

@@ -108,7 +108,7 @@ public final class TextIndexes {
     private synchronized String refusal() {
         String made = rules == null ? "another Java version or other settings" : rules.description();
         return "The indexes of this database were created with " + made + ". This process uses " + order.description()
-                + ", which orders texts in another way. Use the Java version, locale providers and icu4j version of"
+                + ", which orders strings in another way. Use the Java version, locale providers and icu4j version of"
                 + " the indexes, or let an administrator run CALL FLOTILLA_REBUILD_INDEXES() in this process. Then all"
                 + " processes need the versions of this one.";
     }

@@ -64,7 +64,7 @@ final class SyncedLogPosition {
                     StorageException.Kind.REFUSED,
                     "The log in " + logDirectory + " ends at " + sequence + ", but it was synced up to " + marked
                             + ": acknowledged writes are lost (an old copy was restored, or the disk lost data after a"
-                            + " successful fsync). If other nodes have copies, mark this Store there as gone"
+                            + " successful fsync). If other nodes have replicas, mark this Store there as gone"
                             + " (./flotilla cluster HOST:PORT gone STORE, or CALL FLOTILLA_STORE_GONE), then start it with an"
                             + " empty directory and --join or --discover. If this is the only node, restore a backup, or accept the loss:"
                             + " start ./flotilla server once with --accept-lost-log.");

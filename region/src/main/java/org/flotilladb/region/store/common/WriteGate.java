@@ -67,7 +67,7 @@ public final class WriteGate {
         if (isFrozen() && (request.hasPrewrite() || request.hasCommit())) {
             // Clients repeat the request, because a new node may still take the Region.
             return RegionErrors.notReady(
-                    "all nodes are ending, and accept no writes after their last backup has begun");
+                    "all nodes are shutting down, and accept no writes after their last backup has begun");
         }
         Map.Entry<ByteString, String> prefix = reasonOfPrefix;
         if (prefix != null || !reasonsByKey.isEmpty()) {

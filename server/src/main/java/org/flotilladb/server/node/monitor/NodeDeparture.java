@@ -143,7 +143,7 @@ public final class NodeDeparture {
                 .ifPresentOrElse(
                         why -> {
                             String message =
-                                    "THE DATA END WITH THIS NODE, AND THE LAST BACKUP IS NOT STORED. Start the nodes that ended last with their directories, and mend this: "
+                                    "THE DATA ARE LOST WHEN THIS NODE STOPS, AND THE LAST BACKUP IS NOT STORED. Start the nodes that stopped last with their directories, and mend this: "
                                             + why;
                             LOG.error("{}", message);
                             // A shutdown hook may have closed the log.
@@ -179,10 +179,10 @@ public final class NodeDeparture {
         }
         if (state == HandOverState.HAND_OVER_NO_SUCCESSOR) {
             LOG.error(
-                    "THE DATA END WITH THIS NODE: no other node stays to take them over, and its directory is ephemeral. It takes no last backup, which needs a schedule and a majority of the nodes. Only an earlier backup, or the directories of the nodes that ended last, can bring them back");
+                    "THE DATA ARE LOST WHEN THIS NODE STOPS: no other node stays to take them over, and its directory is ephemeral. It takes no last backup, which needs a schedule and a majority of the nodes. Only an earlier backup, or the directories of the nodes that stopped last, can bring them back");
         } else {
             LOG.error(
-                    "This node ends with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority, and then takes no last backup",
+                    "This node stops with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority, and then takes no last backup",
                     store.clusterVersion() < ClusterVersion.HAND_OVER
                             ? "other nodes run an older release"
                             : "the other nodes have not taken them over in time");

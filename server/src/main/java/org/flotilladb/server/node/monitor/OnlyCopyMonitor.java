@@ -39,7 +39,7 @@ public final class OnlyCopyMonitor extends TimedMonitor {
     public String warning() {
         return hasOnlyCopy.get()
                 ? "The disk of " + store.address()
-                        + " has the only copy that commits wait for, so no node may fail: add a third node or a witness."
+                        + " has the only replica that commits wait for, so no node may fail: add a third node or a witness."
                 : "";
     }
 
@@ -49,7 +49,7 @@ public final class OnlyCopyMonitor extends TimedMonitor {
         handOver.run();
         if (had && !ask(true)) {
             log.accept(
-                    "The only copy of the data has moved from " + store.address()
+                    "The only replica of the data has moved from " + store.address()
                             + " to another node. Keep the directory of that node: this one lacks its commits, and does not open without it.");
         }
     }

@@ -218,7 +218,7 @@ public final class SessionHost implements AutoCloseable {
     }
 
     private String leaving() {
-        return "the node at " + address + " is ending";
+        return "the node at " + address + " is shutting down";
     }
 
     private SQLException tooMany() {

@@ -129,7 +129,7 @@ final class DumpTokenizer {
         if (dialect == MYSQL && atStatementStart && word.equalsIgnoreCase("DELIMITER")) {
             delimiter = restOfLine();
             if (!delimiter.matches("[!-~]{1,16}")) {
-                throw new DumpException(line, "DELIMITER needs 1 to 16 ASCII characters without blanks");
+                throw new DumpException(line, "DELIMITER needs 1 to 16 ASCII characters without spaces");
             }
             return null;
         }

@@ -134,7 +134,7 @@ final class CsvRows implements RowSource {
         List<String> notes = skipped.notes();
         if (firstTrimmedLine > 0) {
             notes.add(
-                    "Blanks around values are removed, first in line " + firstTrimmedLine + ". --verbatim keeps them.");
+                    "Spaces around values are removed, first in line " + firstTrimmedLine + ". --verbatim keeps them.");
         }
         if (firstUnguardedLine > 0) {
             notes.add("Apostrophes before formulas are removed, first in line " + firstUnguardedLine

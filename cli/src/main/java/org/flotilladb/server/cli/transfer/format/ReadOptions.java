@@ -34,7 +34,7 @@ public final class ReadOptions {
     @Option(names = "--null", paramLabel = "TEXT", description = "A further text that means NULL, such as n/a.")
     List<String> nullTexts = new ArrayList<>();
 
-    @Option(names = "--verbatim", description = "Keep blanks around values, and apostrophes before formulas.")
+    @Option(names = "--verbatim", description = "Keep spaces around values, and apostrophes before formulas.")
     boolean verbatim;
 
     @Option(names = "--sheet", paramLabel = "NAME", description = "The sheet of a workbook that has several.")

@@ -99,7 +99,7 @@ final class WorkbookFile implements Closeable {
         keptBytes += parts.get(part).getSize();
         if (keptBytes > Runtime.getRuntime().maxMemory() / HEAP_FRACTION) {
             throw new CliException(
-                    "the texts of this workbook have " + (keptBytes >> 20) + " MB, and need " + HEAP_FRACTION
+                    "the strings of this workbook have " + (keptBytes >> 20) + " MB, and need " + HEAP_FRACTION
                             + " times as much heap; raise -Xmx in FLOTILLA_JAVA_OPTS, or save the sheet as CSV");
         }
         return in;

@@ -105,7 +105,7 @@ final class WorkbookPart {
                 text.append(xml.getText());
             }
             if (text.length() > SourceRow.MAX_LENGTH_CHARS) {
-                throw new XMLStreamException("a text has more than " + SourceRow.MAX_LENGTH_CHARS + " characters");
+                throw new XMLStreamException("a string has more than " + SourceRow.MAX_LENGTH_CHARS + " characters");
             }
         }
         return text.isEmpty() ? "" : text.toString();

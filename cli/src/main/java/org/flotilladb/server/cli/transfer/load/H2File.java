@@ -111,7 +111,7 @@ public final class H2File {
         if (head.startsWith(ENCRYPTED)) {
             if (options.h2Settings == null) {
                 throw new CliException("this H2 database is encrypted; add --h2-settings CIPHER=AES and --h2-password,"
-                        + " whose value is the password of the file, a blank, and the password of the user");
+                        + " whose value is the password of the file, a space, and the password of the user");
             }
             return;
         }
@@ -123,7 +123,7 @@ public final class H2File {
         }
         if (format > READABLE_FORMAT) {
             throw new CliException(
-                    "a newer H2 than 2.5 has written this file; add --h2-jar with the jar of that version");
+                    "a newer H2 than 2.6 has written this file; add --h2-jar with the jar of that version");
         }
         if (format < READABLE_FORMAT) {
             String version = format == 1 ? "1.4.200" : "2.1.214";

@@ -28,8 +28,8 @@ final class AllowedPlaces {
         }
         throw new SQLException(
                 "A schedule for backups to " + place + " is not allowed in this cluster: "
-                        + (allowed.isEmpty() ? "" : "choose a place in " + String.join(" or ", allowed) + ", or ")
-                        + "name the place at all nodes, with BACKUP_PLACES in their URL or with --backup-places.",
+                        + (allowed.isEmpty() ? "" : "choose a location in " + String.join(" or ", allowed) + ", or ")
+                        + "name the location at all nodes, with BACKUP_PLACES in their URL or with --backup-places.",
                 "42501",
                 ErrorCode.ACCESS_DENIED_TO_CLASS_1);
     }

@@ -172,7 +172,7 @@ final class BackupJob {
         if (newest.lineage().isKnown()
                 && newest.lineage().identity() != lineage.identity()
                 && newest.id() != lineage.originId()) {
-            listener.note("This database has taken the place over. Therefore this backup is a full one.");
+            listener.note("This database has taken the backup location over. Therefore this backup is a full one.");
             return BackupChain.EMPTY;
         }
         if (seal != null

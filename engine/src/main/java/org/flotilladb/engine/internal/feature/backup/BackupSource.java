@@ -93,7 +93,7 @@ record BackupSource(
             throw BackupErrors.refused("The schedule of the database " + name + " is encrypted, but the process "
                     + ProcessHandle.current().pid() + " has no passphrase: set " + Passphrase.VARIABLE
                     + " for each process that opens the database. For backups without encryption,"
-                    + " CALL FLOTILLA_UNSCHEDULE_BACKUP(), and then set a schedule for another place.");
+                    + " CALL FLOTILLA_UNSCHEDULE_BACKUP(), and then set a schedule for another location.");
         }
     }
 

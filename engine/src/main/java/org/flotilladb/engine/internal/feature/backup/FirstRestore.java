@@ -185,11 +185,11 @@ public final class FirstRestore implements BackupListener {
             throw notCreated(
                     location + " has no complete backup with a number, but is not empty ("
                             + location.place().list().stream().sorted().limit(3).collect(Collectors.joining(", "))
-                            + "). If one of these is a backup or has the backups, add its name to the setting. A new database needs an empty place.");
+                            + "). If one of these is a backup or has the backups, add its name to the setting. A new database needs an empty location.");
         }
         if (start.isRequired()) {
             throw notCreated("there is no backup in " + location
-                    + ". Check the place and its volume. For a new database, start without RESTORE_REQUIRED.");
+                    + ". Check the location and its volume. For a new database, start without RESTORE_REQUIRED.");
         }
         return null;
     }
@@ -199,7 +199,7 @@ public final class FirstRestore implements BackupListener {
         RestorePoint newest = RestorePoint.newest(history);
         if (!newest.note().isEmpty() && HistoryRule.MOVED_PLACE_IS_REFUSED.holds()) {
             throw BackupErrors.refused(
-                    newest.note() + " Start with that place. To go on without them: ./flotilla restore "
+                    newest.note() + " Start with that location. To go on without them: ./flotilla restore "
                             + history.place() + " --choose " + Long.toHexString(newest.run()));
         }
         return newest;

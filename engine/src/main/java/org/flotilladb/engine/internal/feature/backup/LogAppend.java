@@ -121,7 +121,7 @@ final class LogAppend implements Closeable {
         keySpace.history()
                 .changes(CatalogKeys.all(source.id()), before.upToTs(), now.nowTs(), false, null, (page, next) -> {
                     if (isCancelled.getAsBoolean()) {
-                        throw new KeySpaceException(FailureKind.CANCELLED, "The process ends.");
+                        throw new KeySpaceException(FailureKind.CANCELLED, "The process shuts down.");
                     }
                     add(page);
                     return true;

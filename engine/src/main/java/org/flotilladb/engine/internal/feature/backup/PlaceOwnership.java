@@ -291,6 +291,6 @@ final class PlaceOwnership {
         String takeOver =
                 " If the next restore should return this database instead: " + RunHistory.takeOverCall(history.place());
         return BackupErrors.refused("The database " + source.name() + " may not write backups to " + history.place()
-                + ": " + reason + ". Choose another place." + (isOfNeighbor(history) ? "" : takeOver));
+                + ": " + reason + ". Choose another location." + (isOfNeighbor(history) ? "" : takeOver));
     }
 }

@@ -70,7 +70,7 @@ public record ScheduleStatus(
         }
         return othersHaveBackups && reader.get(CatalogKeys.startedAsCopy(database)) == null && hasData(reader, database)
                 ? "The database has no backups, although others have. Give it BACKUPS or FLOTILLA_SCHEDULE_BACKUP,"
-                        + " or start the servers with --backups PLACE."
+                        + " or start the servers with --backups LOCATION."
                 : "";
     }
 
@@ -126,8 +126,8 @@ public record ScheduleStatus(
         return schedule.writesTo(intent.location())
                 ? ""
                 : "The backups go to " + schedule.directory() + ", but a start without data would look in "
-                        + intent.location() + ". Name the same place in the schedule and in "
-                        + (intent.mode() == Mode.HOME ? "BACKUPS or --backups NAME=PLACE." : "RESTORE_FROM.");
+                        + intent.location() + ". Name the same location in the schedule and in "
+                        + (intent.mode() == Mode.HOME ? "BACKUPS or --backups NAME=LOCATION." : "RESTORE_FROM.");
     }
 
     private static String lateness(BackupSchedule schedule, LogState log, long lateMs) {
@@ -137,7 +137,7 @@ public record ScheduleStatus(
         return "The commits of more than " + schedule.promisedMs() / 1000 + " s are not in " + schedule.directory()
                 + (log == null
                         ? ", because a full backup is overdue. FLOTILLA.JOBS shows whether it is running."
-                        : ", because the log is overdue. If this lasts, check the place, and the log of the node that leads.");
+                        : ", because the log is overdue. If this lasts, check the backup location, and the log of the node that leads.");
     }
 
     private static String describeMove(KeyTransaction reader, long database) {
@@ -147,7 +147,7 @@ public record ScheduleStatus(
         }
         LogState log = LogState.findFormer(reader, database);
         return log == null || log.error().isEmpty()
-                ? " Until this place has a backup, the schedule goes on in " + former.directory() + "."
-                : " The former place " + former.directory() + " gets no changes. " + log.error();
+                ? " Until this location has a backup, the schedule goes on in " + former.directory() + "."
+                : " The former location " + former.directory() + " gets no changes. " + log.error();
     }
 }

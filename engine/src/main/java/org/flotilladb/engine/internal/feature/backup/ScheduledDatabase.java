@@ -197,7 +197,10 @@ final class ScheduledDatabase {
                 return null;
             });
         } catch (SQLException e) {
-            LOG.warn("The former place of the database {} gets no backup either: {}", source.name(), e.getMessage());
+            LOG.warn(
+                    "The former backup location of the database {} gets no backup either: {}",
+                    source.name(),
+                    e.getMessage());
         }
     }
 
@@ -356,8 +359,8 @@ final class ScheduledDatabase {
         RunHistory history = new RunHistory(place);
         if (state.backupMs() != 0 && history.hasVanished()) {
             throw BackupErrors.refused("The backups in " + place
-                    + " have vanished, or this node does not share the place with the one that"
-                    + " wrote them. Mount it again, or set a schedule for another place. To use it as it is: "
+                    + " have vanished, or this node does not share the location with the one that"
+                    + " wrote them. Mount it again, or set a schedule for another location. To use it as it is: "
                     + RunHistory.takeOverCall(place));
         }
         source.requirePassphrase();
@@ -451,7 +454,7 @@ final class ScheduledDatabase {
                 former = "";
             }
         } catch (SQLException e) {
-            warning = "A start from the former place would restore an old state. " + e.getMessage();
+            warning = "A start from the former location would restore an old state. " + e.getMessage();
         }
         try {
             BackupErrors.converted(schedule.directory(), () -> {
@@ -533,9 +536,9 @@ final class ScheduledDatabase {
             if (!new BackupLog(source, host).endFrozen(true)) {
                 write(former, null);
             }
-            return " The former place " + former.directory() + " has all commits.";
+            return " The former location " + former.directory() + " has all commits.";
         } catch (SQLException e) {
-            return " The former place has failed, too. " + e.getMessage();
+            return " The former location has failed, too. " + e.getMessage();
         }
     }
 

@@ -151,7 +151,7 @@ public final class StagedDatabase {
         if (!catalog.isEmpty() && existing != replaced) {
             throw BackupErrors.refused(
                     "The database " + target.database()
-                            + " is not empty: choose another name or directory. To take it back to a state of its own backups, add --replace.");
+                            + " is not empty: choose another name or directory. To return it to a state of its own backups, add --replace.");
         }
         // The nodes of a protected cluster accept these writes only from its administrators.
         if (!target.keySpace().isProtected()

@@ -195,7 +195,7 @@ public final class StartedDatabase {
                         "The database " + database.name()
                                 + " cannot be restored: it exists, but began empty and lacks the data of "
                                 + newest.path()
-                                + ". Drop it or remove its directory, and connect again. To keep it, name another place or none.");
+                                + ". Drop it or remove its directory, and connect again. To keep it, name another backup location or none.");
             });
         } catch (SQLException e) {
             if (start.isRequired() || (start.mode() == Mode.HOME && e.getCause() instanceof KeySpaceException)) {

@@ -108,7 +108,7 @@ final class Succession {
         if (mode == Mode.HOME && !hasSameName) {
             throw BackupErrors.refused(point.place() + " has the backups of the database " + point.database()
                     + ", not of " + target.database()
-                    + ". Use that name, choose another place, or start a copy with COPY=TRUE or --copy.");
+                    + ". Use that name, choose another location, or start a staging copy with COPY=TRUE or --copy.");
         }
         this.survey = mode != Mode.COPY && point.isInHistory() && hasSameName ? survey(earlier) : null;
     }
@@ -157,7 +157,7 @@ final class Succession {
                     + " is not replaced, because its present state could not be restored again. "
                     + (target.keySpace().allowsBackupRuns()
                             ? "It does not keep its backups in " + point.place()
-                                    + ": check the place and the URL. If another run was chosen there, first run "
+                                    + ": check the location and the URL. If another run was chosen there, first run "
                                     + RunHistory.takeOverCall(point.place()) + " in this database."
                             : "Finish the upgrade of all nodes."));
         }
@@ -190,9 +190,10 @@ final class Succession {
                 String writer = "Another database " + target.database() + " still writes to " + point.place()
                         + ", as the run " + runs + ".";
                 if (mode == Mode.HOME) {
-                    throw BackupErrors.refused(writer + " End it first, or start a copy with COPY=TRUE or --copy.");
+                    throw BackupErrors.refused(
+                            writer + " Stop it first, or start a staging copy with COPY=TRUE or --copy.");
                 }
-                notes.add(writer + " So the restored one is a copy.");
+                notes.add(writer + " So the restored one is a staging copy.");
                 break;
             } else if (hasWaited || open.isEmpty()) {
                 if (!isNewest) {
@@ -240,7 +241,7 @@ final class Succession {
         });
         if (inheritance.marksNow()) {
             noteFailure(
-                    "The place does not know the new database yet.",
+                    "The backup location does not know the new database yet.",
                     () -> restored.ownership(false).require(new RunHistory(point.place()), true));
         }
         noteSchedule(inheritance);
@@ -324,7 +325,7 @@ final class Succession {
         BackupSchedule original = values.schedule();
         if (inheritance.schedule() == ScheduleChoice.NONE && original != null && mode != Mode.COPY) {
             notes.add(
-                    "The restored database is a copy, and has no schedule for backups. If it should take the place of its original, "
+                    "The restored database is a staging copy, and has no schedule for backups. If it should replace its original, "
                             + (inheritance.mark() == FirstMark.FOLLOWS
                                     ? ""
                                     : "run " + RunHistory.takeOverCall(point.place()) + " in it, and ")

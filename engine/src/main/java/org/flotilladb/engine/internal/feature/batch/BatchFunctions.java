@@ -125,7 +125,7 @@ public final class BatchFunctions {
     private BatchCheckpoint checked(@Nullable String sql) throws SQLException {
         if (sql == null || sql.length() > MAX_STATEMENT_LENGTH) {
             throw SqlErrorConverter.invalid(
-                    "A statement in batches must be a text of up to " + MAX_STATEMENT_LENGTH + " characters.");
+                    "A statement in batches must be a string of up to " + MAX_STATEMENT_LENGTH + " characters.");
         }
         JobStatement statement = JobStatement.of(sql.strip(), database, session);
         byte[] drops = CatalogKeys.userDrops(database.id(), statement.user());
@@ -252,7 +252,7 @@ public final class BatchFunctions {
         database.jobs().lookForWork();
         return "The statement of '" + text + "' runs every " + intervalSeconds
                 + (arePaused()
-                        ? " s, but in this copy only after CALL FLOTILLA_RESUME_SCHEDULES()."
+                        ? " s, but in this staging copy only after CALL FLOTILLA_RESUME_SCHEDULES()."
                         : " s. FLOTILLA.SCHEDULES shows its last result.");
     }
 

@@ -220,7 +220,7 @@ public final class RunHistory {
                 ? ""
                 : "The history in " + place + " has forked into " + String.join(" and ", candidates)
                         + ", so one may lack commits of another. Choose with " + takeOverCall(place)
-                        + " in the right database, or with ./flotilla restore PLACE --choose RUN. No file is deleted until then.";
+                        + " in the right database, or with ./flotilla restore LOCATION --choose RUN. No file is deleted until then.";
     }
 
     public static String takeOverCall(BackupPlace place) {
