@@ -1,0 +1,15 @@
+plugins { application }
+
+repositories {
+    mavenLocal()
+    mavenCentral()
+}
+dependencies {
+    runtimeOnly("org.flotilladb:flotilla:0.1.0-SNAPSHOT") {
+        exclude(group = "org.rocksdb")
+    }
+    runtimeOnly("org.rocksdb:rocksdbjni:10.10.1.1:linux64")
+}
+
+sourceSets.main { java.srcDir("../src/main/java") }
+application { mainClass = "Harbor" }

@@ -1,0 +1,66 @@
+package harbor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import org.flotilladb.junit.CommitFault;
+import org.flotilladb.junit.FlotillaTest;
+import org.flotilladb.junit.TestCluster;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.TestConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.resilience.annotation.EnableResilientMethods;
+import org.springframework.resilience.annotation.Retryable;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The retry that the manual shows. */
+@SpringBootTest
+@FlotillaTest
+class RetryTest {
+    @TestConfiguration
+    @EnableResilientMethods
+    static class Retries {
+        @Bean
+        Registry registry(Boats boats) {
+            return new Registry(boats);
+        }
+    }
+
+    static class Registry {
+        private final Boats boats;
+
+        Registry(Boats boats) {
+            this.boats = boats;
+        }
+
+        @Retryable(includes = ConcurrencyFailureException.class, maxRetries = 4, delay = 50, jitter = 50)
+        @Transactional
+        public void register(String name) {
+            boats.save(new Boat(name, null));
+        }
+    }
+
+    @Autowired
+    Registry registry;
+
+    @Autowired
+    Boats boats;
+
+    @Test
+    void conflictAtTheCommitIsRetried(TestCluster cluster) {
+        cluster.failNextCommit(CommitFault.CONFLICT);
+        registry.register("Swift");
+        assertEquals(1, boats.findByNameContainingIgnoreCaseOrderByName("Swift").size());
+    }
+
+    @Test
+    void unknownOutcomeIsNotRetried(TestCluster cluster) {
+        cluster.failNextCommit(CommitFault.UNKNOWN_NOT_APPLIED);
+        assertThrows(DataAccessResourceFailureException.class, () -> registry.register("Swift"));
+        assertEquals(0, boats.findByNameContainingIgnoreCaseOrderByName("Swift").size());
+    }
+}
