@@ -16,6 +16,11 @@
       <filtered>true</filtered>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/examples/ships-log/run</source>
+      <outputDirectory>examples/ships-log</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>
@@ -44,8 +49,11 @@
         <include>packaging/*.json</include>
         <include>packaging/*.service</include>
         <include>packaging/*.yaml</include>
-        <!-- The manual links to these. -->
+        <include>examples/ships-log/Dockerfile</include>
+        <include>examples/ships-log/README.md</include>
+        <include>examples/ships-log/pom.xml</include>
         <include>examples/ships-log/src/**</include>
+        <!-- The manual links to these. -->
         <include>raft/DESIGN.md</include>
         <include>tools/DESIGN.md</include>
       </includes>
