@@ -110,7 +110,7 @@
     <test.processors />
     <test.processorOption />
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets,heaps,postgres</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets,heaps,postgres,manual</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>true</spotless.check.skip>
   </properties>

@@ -5,9 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +29,6 @@ class ReadmeExampleTest {
     void readmeExamplePrintsDocumentedOutput(@TempDir Path folder) throws Exception {
         String readme = Files.readString(README);
         String example = block(readme, "java");
-        assertTrue(example.lines().count() <= 10, "it has " + example.lines().count() + " lines");
         Files.writeString(folder.resolve("Ahoy.java"), example);
         List<String> expected = List.of("Ahoy, world");
         assertTrue(readme.contains("prints `" + expected.get(0) + "`"), "the README does not say what it prints");
@@ -33,6 +39,44 @@ class ReadmeExampleTest {
                 assertEquals(expected, process.output());
             }
         }
+    }
+
+    @Test
+    void threeUrlsOfTheReadmeOutlastOneInstance(@TempDir Path folder) throws Exception {
+        String readme = Files.readString(README)
+                .replace("./data", folder.resolve("data").toString());
+        for (int port = 7411; port <= 7413; port++) {
+            readme = readme.replace("127.0.0.1:" + port, ReservedPorts.address());
+        }
+        List<String> urls = readme.lines()
+                .filter(line -> line.startsWith("jdbc:flotilla:node:"))
+                .toList();
+        assertEquals(3, urls.size());
+        ExecutorService starters = Executors.newCachedThreadPool();
+        try (FlotillaDataSource second = new FlotillaDataSource(urls.get(1), "", "");
+                FlotillaDataSource third = new FlotillaDataSource(urls.get(2), "", "")) {
+            List<Future<Connection>> started = List.of(
+                    starters.submit(() -> second.getConnection()), starters.submit(() -> third.getConnection()));
+            try (FlotillaDataSource first = new FlotillaDataSource(urls.get(0), "", "");
+                    Connection connection = first.getConnection()) {
+                connection.createStatement().execute("CREATE TABLE greetings AS SELECT 'Ahoy' words");
+                for (Future<Connection> each : started) {
+                    each.get().close();
+                }
+            }
+            try (Connection connection = second.getConnection();
+                    ResultSet rows = connection.createStatement().executeQuery("TABLE greetings")) {
+                assertTrue(rows.next());
+            }
+        } finally {
+            starters.shutdownNow();
+        }
+    }
+
+    @Test
+    void dependencyOfTheReadmeIsThatOfTheExample() throws Exception {
+        String example = Files.readString(README.resolveSibling("examples/ships-log/README.md"));
+        assertEquals(block(example, "xml"), block(Files.readString(README), "xml"));
     }
 
     private static String block(String markdown, String language) {

@@ -100,9 +100,9 @@ class PromisesTest {
                         ".ci/campaign does not run PromisesTest"),
                 problems(List.of(
                         "| Empty | | `FullDiskTest` |",
-                        "| Missing | `RemovedTest`, `PromisesTest#problems`, `.ci/removed` | |",
+                        "| Missing | `RemovedTest`, `PromisesTest#problems`, `removed` | |",
                         "| Slow class, slow method, both tags | `FullDiskTest`, `ListHistoryTest`, `LiquibaseTest` | |",
-                        "| Exchanged | `.ci/life` | `PromisesTest` |")));
+                        "| Exchanged | `life` | `PromisesTest` |")));
     }
 
     private static List<String> problems(List<String> rows) throws IOException {
@@ -122,8 +122,9 @@ class PromisesTest {
         return problems;
     }
 
-    private static void check(String entry, Level level, List<String> problems) throws IOException {
-        boolean isScript = entry.contains("/");
+    private static void check(String name, Level level, List<String> problems) throws IOException {
+        boolean isScript = Character.isLowerCase(name.charAt(0));
+        String entry = isScript ? ".ci/" + name : name;
         String[] names = entry.split("#");
         List<TestMethod> tests = testsOf(names[0]).stream()
                 .filter(test -> names.length == 1 || test.name.equals(names[1]))

@@ -172,7 +172,7 @@ public final class Story {
         endChapter();
     }
 
-    /** The steps of docs/compatibility.md, and then a release that uses the new features. */
+    /** The steps of docs/internals/compatibility.md, and then a release that uses the new features. */
     private void upgrade(Fleet.Release upgraded) throws Exception {
         happened.add(Event.UPGRADE);
         tell("* " + Event.UPGRADE);

@@ -31,9 +31,10 @@ import org.h2.value.ValueVarchar;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Runs each statement of docs/compatibility.md on a database with the damage that the page describes. */
+/** Runs each statement of docs/internals/compatibility.md on a database with the damage that the page describes. */
 class RepairStepsTest {
-    private static final Path PAGE = Path.of(System.getProperty("flotilla.root", ""), "docs/compatibility.md");
+    private static final Path PAGE =
+            Path.of(System.getProperty("flotilla.root", ""), "docs/internals/compatibility.md");
     private static final String SCHEMA = """
             CREATE SEQUENCE invoices START WITH 2;
             CREATE TABLE tenants(id INT PRIMARY KEY) AS VALUES 7;
