@@ -83,7 +83,7 @@ public final class Main implements Runnable {
     /** Sets up the log and the standard streams of this process, and returns the exit code. */
     static int runWithLog(String... args) {
         shortenNameCache();
-        configureLog(args.length > 0 && args[0].equals("server"));
+        configureLog(args.length > 0 && (args[0].equals("server") || args[0].equals("postgres")));
         System.setOut(utf8(FileDescriptor.out));
         System.setErr(utf8(FileDescriptor.err));
         int code = run(System.out, System.err, args);
@@ -100,7 +100,7 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Configures the log of this process. Applications that embed the server configure logging themselves. A server
+     * Configures the log of this process. Applications that embed the server configure logging themselves. A server or port
      * logs for its operator. Other commands report errors as messages and do not load a logging backend, which would
      * take a fifth of the time of a short command.
      */

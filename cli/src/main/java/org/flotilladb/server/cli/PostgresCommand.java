@@ -71,7 +71,7 @@ final class PostgresCommand implements Callable<Integer> {
     public Integer call() throws SQLException, IOException {
         UrlDatabase database = database(NodeAddresses.areNodes(given) ? NodeAddresses.url("postgres", given) : given);
         try (PostgresPort port = listen("--listen", listen, ownCertificates(), database)) {
-            System.out.println("The name of the database is " + database.name() + ". Ctrl+C ends the port.");
+            System.out.println("The name of the database is " + database.name() + ". Ctrl+C stops the port.");
             new CountDownLatch(1).await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

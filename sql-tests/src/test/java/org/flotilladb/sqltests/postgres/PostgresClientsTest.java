@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.postgres;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -123,6 +124,9 @@ class PostgresClientsTest {
             assertEquals(0, code, place + String.join("\n", output));
             System.out.println(place + output.get(output.size() - 1));
         }
+        assertTrue(
+                PROCESSES.get(3).process().errors().stream().anyMatch(line -> line.contains("Login: user APP")),
+                "the command writes no audit log");
     }
 
     private static Process shell(String command, Map<String, String> variables) throws IOException {
