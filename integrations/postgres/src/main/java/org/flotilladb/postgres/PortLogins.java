@@ -83,7 +83,9 @@ final class PortLogins {
         }
         if ("3D000".equals(e.getSQLState()) || e.getErrorCode() == ErrorCode.DATABASE_NOT_FOUND_WITH_IF_EXISTS_1) {
             return new PgException(
-                    "3D000", "database " + PgException.quote(request.database()) + " does not exist at this port");
+                    "3D000",
+                    "database " + PgException.quote(request.database())
+                            + " does not exist at this port. In a new cluster, the first connection of flotilla shell creates main");
         }
         if ("42501".equals(e.getSQLState()) || "53300".equals(e.getSQLState())) {
             return ErrorTranslation.of(e);

@@ -5,6 +5,7 @@ import static org.flotilladb.postgres.TestPort.assertState;
 import static org.flotilladb.postgres.TestPort.rows;
 import static org.flotilladb.postgres.TestPort.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -248,6 +249,71 @@ class PortValuesTest {
             assertState("42P18", () -> rows(client, "UPDATE docs SET doc = COALESCE(?, doc)", "7"));
             rows(client, "UPDATE docs SET doc = COALESCE(?::json, doc) WHERE LOWER(id) = ?", "7", "2");
             assertEquals("7", rows(port.admin, "SELECT doc FROM docs WHERE id = 2"));
+        }
+    }
+
+    @Test
+    void defaultsTakeTheTypeOfTheirColumnOrAreRefused() throws Exception {
+        try (Connection client = port.client()) {
+            run(
+                    client,
+                    "CREATE TABLE kept (id INT, doc JSON NOT NULL DEFAULT '{}', raw VARBINARY(9) DEFAULT '\\x00', json VARCHAR(9) DEFAULT '[1]', n INT DEFAULT '7')");
+            run(client, "ALTER TABLE kept ADD COLUMN later JSON DEFAULT '[]'; INSERT INTO kept (id) VALUES (1)");
+            assertEquals("{},00,[1],7,[]", rows(port.admin, "SELECT doc, RAWTOHEX(raw), json, n, later FROM kept"));
+
+            assertState("42P18", () -> run(client, "ALTER TABLE kept ALTER COLUMN doc SET DEFAULT '[2]'"));
+            assertState("42P18", () -> run(client, "ALTER TABLE kept ADD tags VARCHAR ARRAY DEFAULT '{}'"));
+            run(client, "ALTER TABLE kept ALTER COLUMN doc SET DEFAULT '[2]'::json");
+            assertEquals("[2]", rows(client, "SELECT doc FROM FINAL TABLE (INSERT INTO kept (id) VALUES (2))"));
+        }
+    }
+
+    @Test
+    void valuesWithinFinalTableTakeTheTypeOfTheirColumn() throws Exception {
+        try (Connection client = port.client()) {
+            run(client, "CREATE TABLE returned (id INT, doc JSON, raw VARBINARY)");
+            assertEquals(
+                    "[7],dead",
+                    rows(
+                            client,
+                            "SELECT doc, RAWTOHEX(raw) FROM FINAL TABLE (INSERT INTO returned VALUES (1, ?, '\\xdead')) WHERE id = ?",
+                            "[7]",
+                            1));
+        }
+    }
+
+    @Test
+    void numberThatARealCannotHoldIsRefused() throws Exception {
+        try (Connection client = port.client()) {
+            run(client, "CREATE TABLE reals (r REAL)");
+            assertState("22003", () -> rows(client, "INSERT INTO reals VALUES (?)", 1e300));
+            assertState("22003", () -> rows(client, "INSERT INTO reals VALUES (?)", 1e-300));
+            rows(client, "INSERT INTO reals VALUES (?), (?)", 0.5, Double.POSITIVE_INFINITY);
+            assertEquals("0.5|Infinity", rows(port.admin, "TABLE reals"));
+        }
+    }
+
+    @Test
+    void atLocalGivesFunctionsTheZoneOfTheSession() throws Exception {
+        try (Connection client = port.client()) {
+            run(port.admin, "CREATE TABLE moments AS SELECT TIMESTAMP WITH TIME ZONE '2024-01-01 12:00:00+05' placed");
+            run(client, "SET TimeZone = 'America/New_York'");
+            assertEquals(
+                    "12,2,2024-01-01 00:00:00-05",
+                    rows(
+                            client,
+                            "SELECT EXTRACT(HOUR FROM placed), EXTRACT(HOUR FROM placed AT LOCAL), DATE_TRUNC('day', placed AT LOCAL) FROM moments"));
+        }
+    }
+
+    @Test
+    void typesOfTheOtherDialectNameTheirAlternative() throws Exception {
+        try (Connection client = port.client()) {
+            for (String type : List.of("jsonb", "timestamptz", "int[]")) {
+                assertTrue(assertState("0A000", () -> run(client, "CREATE TABLE other (v " + type + ")"))
+                        .contains("INTEGER ARRAY"));
+            }
+            assertState("0A000", () -> run(client, "SELECT '1 day'::interval"));
         }
     }
 

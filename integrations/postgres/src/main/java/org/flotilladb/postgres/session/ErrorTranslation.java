@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.flotilladb.postgres.sql.StatementKind;
 import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 import org.h2.api.ErrorCode;
@@ -64,18 +65,25 @@ public final class ErrorTranslation {
 
     /** Explains a syntax error that comes from PostgreSQL's dialect. Returns other errors as they are. */
     static SQLException withAlternative(SQLException e, TokenList tokens) {
-        if (e instanceof PgException || !Set.of("42000", "42001", "22007").contains(String.valueOf(e.getSQLState()))) {
+        if (e instanceof PgException
+                || !Set.of("42000", "42001", "22007", "HY004").contains(String.valueOf(e.getSQLState()))) {
             return e;
         } else if (tokens.has("ON", "CONFLICT")) {
             return PgException.unsupported("ON CONFLICT", "use MERGE INTO");
         } else if (tokens.has("RETURNING")) {
             return PgException.unsupported(
                     "RETURNING", "use SELECT ... FROM FINAL TABLE (INSERT ...), or OLD TABLE (DELETE ...)");
+        } else if (StatementKind.of(tokens) == StatementKind.DEFINITION
+                && (tokens.has("JSONB") || tokens.has("TIMESTAMPTZ") || tokens.has("[", "]"))) {
+            return PgException.unsupported(
+                    "a column of the type jsonb, timestamptz or int[]",
+                    "write JSON, TIMESTAMP WITH TIME ZONE or INTEGER ARRAY");
         }
         for (int i = 0; i < tokens.size(); i++) {
-            if (tokens.is(i, "INTERVAL")
-                    && tokens.at(i + 1).text().chars().anyMatch(Character::isLetter)
-                    && tokens.string(i + 1) != null) {
+            String string = tokens.string(i);
+            if (string != null
+                    && string.chars().anyMatch(Character::isLetter)
+                    && (tokens.is(i - 1, "INTERVAL") || tokens.is(i + 1, "::", "INTERVAL"))) {
                 return PgException.unsupported("an interval with its unit in the string", "write INTERVAL '1' HOUR");
             }
         }

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class SessionCommands {
     private static final int MAX_NAME_CHARS = 256;
     private static final String PREPARED = "use the prepared statements of your driver";
-    private static final String CURSOR = "use the fetch size or cursor of your driver; results are streamed anyway";
+    private static final String CURSOR =
+            "send the query itself, whose result is streamed: with stream() in psycopg, pg-cursor in Node, or a fetch size in pgjdbc";
     private static final String CHANGES = "poll a table, or use a listener in Java";
     private static final Map<String, String> ALTERNATIVES = Map.of(
             "COPY", "use INSERT, psql --csv, or ./flotilla import and export",

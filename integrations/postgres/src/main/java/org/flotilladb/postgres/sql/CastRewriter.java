@@ -28,6 +28,11 @@ public final class CastRewriter {
     private static final Set<String> LATER_WORDS = Set.of("PRECISION", "VARYING", "LARGE", "OBJECT", "ARRAY", "(", "[");
     private static final Set<String> INTERVAL_WORDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "TO");
 
+    private static final Set<String> TYPED_BY = Set.of("::", "FORMAT");
+
+    /** The types that {@link PgType#TEXT} stands for, and that take a string as it is. */
+    private static final Set<String> TEXT_TYPES = Set.of("TEXT", "CLOB", "ENUM");
+
     private CastRewriter() {}
 
     /** @param hasParameters false for a definition, which keeps its text */
@@ -41,10 +46,13 @@ public final class CastRewriter {
                 out.add(TokenList.added(SqlToken.Kind.PARAMETER, SETTING + setting));
                 i = in.next(name + 1);
             } else if (string != null && in.is(i + 1, "::", "bytea") && typeEnd(in, i + 2) == i + 3) {
-                byte[] bytes = (byte[]) TextFormat.parse(WireType.of(PgType.BYTEA), string, ZoneOffset.UTC);
-                out.add(TokenList.added(
-                        SqlToken.Kind.SYMBOL, "X'" + HexFormat.of().formatHex(bytes) + "'"));
+                out.add(binary(string));
                 i += 3;
+            } else if (string != null
+                    && in.is(i - 1, "DEFAULT")
+                    && ValueSlots.looksStructured(string)
+                    && !in.isIn(i + 1, TYPED_BY)) {
+                out.addAll(defaultValue(in, i++, string));
             } else if (in.at(name).kind() == SqlToken.Kind.WORD && isAfterCast(in, i)) {
                 i = addType(in, name, out);
             } else {
@@ -52,6 +60,30 @@ public final class CastRewriter {
             }
         }
         return new TokenList(out);
+    }
+
+    private static SqlToken binary(String string) throws PgException {
+        byte[] bytes = (byte[]) TextFormat.parse(WireType.of(PgType.BYTEA), string, ZoneOffset.UTC);
+        return TokenList.added(SqlToken.Kind.SYMBOL, "X'" + HexFormat.of().formatHex(bytes) + "'");
+    }
+
+    /** A definition has no parameters whose types H2 could infer. The type of a default is the last one that its column names. */
+    private static List<SqlToken> defaultValue(TokenList in, int index, String string) throws PgException {
+        for (int at = index - 2;
+                at >= 0 && !in.isIn(at, Set.of(",", "(", "SET", "ARRAY"));
+                at = (in.is(at, ")") ? in.opener(at) : at) - 1) {
+            PgType type = in.is(at, ")")
+                    ? PgType.TEXT
+                    : WireType.named(List.of(in.at(at))).element();
+            if (type.isJson()) {
+                return List.of(in.at(index), TokenList.added(SqlToken.Kind.SYMBOL, "FORMAT JSON"));
+            } else if (type == PgType.BYTEA) {
+                return List.of(binary(string));
+            } else if (type != PgType.TEXT || in.isIn(at, TEXT_TYPES)) {
+                return List.of(in.at(index));
+            }
+        }
+        throw TypedSql.needsCast(PgException.quote(in.at(index).text()));
     }
 
     private static @Nullable String setting(TokenList in, int name) {

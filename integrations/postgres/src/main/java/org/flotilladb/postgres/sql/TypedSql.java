@@ -1,7 +1,11 @@
 package org.flotilladb.postgres.sql;
 
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.ParameterMetaData;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -47,6 +51,10 @@ public final class TypedSql {
     private final List<Parameter> parameters = new ArrayList<>();
     private final Map<Source, Integer> sources = new LinkedHashMap<>();
     private final BitSet riskyParameters = new BitSet();
+
+    /** The parameters beside a column of the type REAL. */
+    private final BitSet realParameters = new BitSet();
+
     private final String text;
 
     /**
@@ -71,6 +79,7 @@ public final class TypedSql {
         }
         for (int i = 0; i < count; i++) {
             parameters.add(parameter(i < declaredOids.size() ? declaredOids.get(i) : 0, expected.get(i)));
+            realParameters.set(i, WireType.of(PgType.FLOAT4).equals(expected.get(i)));
         }
         List<SqlToken> out = tokens.copy();
         for (int i = 0; i < tokens.size(); i++) {
@@ -99,7 +108,8 @@ public final class TypedSql {
         if (number < 1 || number > ValueSlots.MAX_SLOTS) {
             throw new PgException(
                     "42601",
-                    "syntax error at " + PgException.quote(token.text()) + ": write parameters as $1, $2 and so on");
+                    "syntax error at " + PgException.quote(token.text())
+                            + ": write parameters as $1, $2 and so on, and quote strings with ' or $$");
         }
         return number - 1;
     }
@@ -198,7 +208,7 @@ public final class TypedSql {
         return value;
     }
 
-    private static PgException needsCast(String value) {
+    static PgException needsCast(String value) {
         return new PgException(
                 "42P18",
                 "the type of " + value
@@ -212,12 +222,37 @@ public final class TypedSql {
         for (Source source : sources.keySet()) {
             WireType type = source.stringType();
             if (source.parameter() >= 0) {
-                statement.setObject(++index, values.get(source.parameter()));
+                Object value = values.get(source.parameter());
+                index++;
+                // H2 would store infinity or zero.
+                if (realParameters.get(source.parameter())
+                        && value instanceof Number number
+                        && exceedsReal(number)
+                        && isStillReal(statement.getConnection(), index)) {
+                    throw new PgException(
+                            "22003",
+                            "the value " + PgException.quote(number.toString()) + " is out of range for the type real");
+                }
+                statement.setObject(index, value);
             } else {
                 statement.setObject(
                         ++index,
                         type == null ? settings.get(source.text()) : TextFormat.parse(type, source.text(), zone));
             }
+        }
+    }
+
+    private static boolean exceedsReal(Number number) {
+        boolean isFinite = number instanceof BigDecimal || Double.isFinite(number.doubleValue());
+        return (isFinite && Float.isInfinite(number.floatValue()))
+                || (number.floatValue() == 0 && number.doubleValue() != 0);
+    }
+
+    /** The table may have changed since the statement was described. */
+    private boolean isStillReal(Connection connection, int index) throws SQLException {
+        try (PreparedStatement fresh = connection.prepareStatement(text)) {
+            ParameterMetaData parameters = fresh.getParameterMetaData();
+            return parameters.getPrecision(index) <= 0 || parameters.getParameterType(index) == Types.REAL;
         }
     }
 }

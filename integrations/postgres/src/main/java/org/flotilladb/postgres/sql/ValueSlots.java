@@ -166,8 +166,11 @@ final class ValueSlots {
 
     /** Asks the database for the types of the slots beside columns. */
     void infer(Connection connection) throws SQLException {
-        if (!besideColumns.isEmpty()) {
-            inferBesideColumns(connection);
+        inferBesideColumns(connection, 0, tokens.size());
+        // H2 infers no types within FINAL TABLE (...).
+        int opener = StatementKind.deltaTable(tokens);
+        if (opener >= 0) {
+            inferBesideColumns(connection, opener + 1, tokens.next(opener) - 1);
         }
         int where = tokens.find(0, Set.of("WHERE"));
         slots.stream()
@@ -236,13 +239,20 @@ final class ValueSlots {
                 && !tokens.is(slot - 1, "THEN");
     }
 
-    private void inferBesideColumns(Connection connection) throws SQLException {
-        try (PreparedStatement prepared = connection.prepareStatement(TokenList.text(variant))) {
+    /** Prepares the part of the variant between these indexes. */
+    private void inferBesideColumns(Connection connection, int start, int end) throws SQLException {
+        List<Integer> inPart = besideColumns.stream()
+                .filter(slot -> slot >= start && slot < end)
+                .toList();
+        if (inPart.isEmpty()) {
+            return;
+        }
+        try (PreparedStatement prepared = connection.prepareStatement(TokenList.text(variant.subList(start, end)))) {
             ParameterMetaData parameters = prepared.getParameterMetaData();
-            for (int i = 0; i < besideColumns.size(); i++) {
+            for (int i = 0; i < inPart.size(); i++) {
                 // H2 reports an unknown type as a VARCHAR without a length.
                 if (parameters.getPrecision(i + 1) > 0) {
-                    int slot = besideColumns.get(i);
+                    int slot = inPart.get(i);
                     WireType type = WireType.named(parameters.getParameterTypeName(i + 1));
                     types.put(slot, isQuantified(slot) ? new WireType(type.element(), true) : type);
                 }
