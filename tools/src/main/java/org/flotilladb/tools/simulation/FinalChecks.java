@@ -19,6 +19,7 @@ import org.flotilladb.region.store.mvcc.WriteRecord;
 import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle;
+import org.flotilladb.tools.simulation.workload.QueueOracle;
 import org.flotilladb.tools.simulation.workload.SimHistory;
 import org.flotilladb.tools.simulation.workload.SimSession;
 
@@ -142,6 +143,9 @@ final class FinalChecks {
                 world.await("a worker has its jobs", CALM_LIMIT_MS, worked);
                 hasJobs = worked.join();
             }
+            for (String row : QueueOracle.hiddenDoneRows(lockedKeys().keySet())) {
+                read(row);
+            }
             world.runUntil(time.nowNs() + 500 * MS, () -> false);
         }
     }
@@ -179,11 +183,7 @@ final class FinalChecks {
         SimSession session = clients.get(0).session();
         while (true) {
             world.runUntil(time.nowNs() + 500 * MS, () -> false);
-            TreeMap<String, byte[]> locked = new TreeMap<>();
-            forEachEntry(KvStore.Family.LOCK, cursor -> {
-                byte[] key = MvccKeys.userKey(cursor.key());
-                locked.put(WorkloadKeys.text(key), key);
-            });
+            TreeMap<String, byte[]> locked = lockedKeys();
             if (locked.isEmpty()) {
                 return;
             }
@@ -194,6 +194,15 @@ final class FinalChecks {
                 world.await("a lock is resolved", CALM_LIMIT_MS, session.touch(key));
             }
         }
+    }
+
+    private TreeMap<String, byte[]> lockedKeys() {
+        TreeMap<String, byte[]> locked = new TreeMap<>();
+        forEachEntry(KvStore.Family.LOCK, cursor -> {
+            byte[] key = MvccKeys.userKey(cursor.key());
+            locked.put(WorkloadKeys.text(key), key);
+        });
+        return locked;
     }
 
     /** Requests timestamps, because the safe point moves only while transactions need them. */

@@ -77,9 +77,21 @@ public final class QueueOracle {
     }
 
     private static Stream<Long> doneJobs(Collection<String> committed) {
-        return committed.stream()
-                .filter(key -> key.startsWith(DONE))
-                .map(key -> Long.parseLong(key.substring(DONE.length(), key.indexOf('-'))));
+        return committed.stream().filter(key -> key.startsWith(DONE)).map(QueueOracle::jobOf);
+    }
+
+    private static long jobOf(String doneRow) {
+        return Long.parseLong(doneRow.substring(DONE.length(), doneRow.indexOf('-')));
+    }
+
+    /**
+     * A worker that dies in its commit can leave a lock on the row that records its job, and no other worker reads that row. This omits
+     * the jobs whose own row is locked, because the workers must free those without help.
+     */
+    public static List<String> hiddenDoneRows(Collection<String> locked) {
+        return locked.stream()
+                .filter(key -> key.startsWith(DONE) && !locked.contains(QueueSession.row(jobOf(key))))
+                .toList();
     }
 
     /** @param committed the keys of all rows */

@@ -42,7 +42,7 @@ public final class QueueSession extends SessionLoop {
         return WorkloadKeys.bytes(INDEX + String.format("%06d", job));
     }
 
-    private static String row(long job) {
+    static String row(long job) {
         return WorkloadKeys.branch(4 + (int) (job % 2)) + "kj" + job;
     }
 
