@@ -92,11 +92,7 @@ final class StatementExecutor {
         try {
             return work.run();
         } catch (RuntimeException e) {
-            SQLException known = SqlErrors.ofStoppedPart(e);
-            if (known == null) {
-                throw e;
-            }
-            throw known;
+            throw SqlErrors.ofUnchecked(e);
         } catch (OutOfMemoryError e) {
             // The engine reports a full heap itself, after a rollback. Here even that has failed, so the session may
             // have half a statement.

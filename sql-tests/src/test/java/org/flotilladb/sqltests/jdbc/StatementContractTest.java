@@ -111,6 +111,20 @@ class StatementContractTest {
         }
     }
 
+    /** H2's parser throws an IndexOutOfBoundsException for this text. */
+    @Test
+    void uncheckedFailureOfH2IsAnSqlException() throws SQLException {
+        assertEquals(
+                "HY000",
+                assertThrows(
+                                SQLException.class,
+                                () -> connection
+                                        .prepareStatement("SELECT ORDER BY + ?")
+                                        .getMetaData())
+                        .getSQLState());
+        assertEquals(List.of("1"), values("SELECT 1"));
+    }
+
     @Test
     void failedStatementDoesNotStopBatch() throws SQLException {
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t (v) VALUES (?)")) {
