@@ -112,7 +112,7 @@ class SeededBugsTest {
                 arguments("validation-latches-unseen", DRAWN),
                 arguments("validated-once", DRAWN),
                 arguments("install-not-noted", Set.of(FaultKind.SNAPSHOT_CRASH, FaultKind.CRASH)),
-                arguments("compacted-before-durable", DRAWN),
+                arguments("compacted-before-durable", Set.of(FaultKind.CRASH)),
                 arguments("change-epoch-unchecked", DRAWN),
                 arguments("removed-data-left", DRAWN),
                 arguments("snapshot-checksum-unchecked", Set.of(FaultKind.SNAPSHOT_DAMAGE)),
