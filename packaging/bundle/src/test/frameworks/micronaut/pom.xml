@@ -13,15 +13,9 @@
   <properties>
     <jdk.version>17</jdk.version>
     <release.version>17</release.version>
-    <exec.mainClass>harbor.Harbor</exec.mainClass>
   </properties>
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
     <dependency><groupId>io.micronaut.sql</groupId><artifactId>micronaut-jdbc-hikari</artifactId></dependency>
   </dependencies>
-  <build>
-    <plugins>
-      <plugin><artifactId>maven-shade-plugin</artifactId></plugin>
-    </plugins>
-  </build>
 </project>
