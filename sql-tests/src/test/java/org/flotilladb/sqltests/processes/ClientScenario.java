@@ -19,6 +19,8 @@ public enum ClientScenario {
             first.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(0));
             read(first, "SELECT note FROM lives WHERE text = '" + rows.before() + "'");
+            // The first query has taken the snapshot in another kind of request.
+            read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(1));
             first.commit();
             first.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             rows.write(first);
