@@ -105,7 +105,11 @@ class ClusterDatabasesTest {
                 CapturedMain.run("shell", url + "/shop", "-c", "SELECT 0 AS n"));
         assertEquals("N\n0\n", run("shell", url + "/shop", "-c", "SELECT 0 AS n"));
         assertEquals("N\n1\n", run("shell", url + "/ahoy", "-c", count));
-        assertTrue(run("check", address).startsWith("1 table, 1 row, "), "the oldest");
+        CapturedMain check = CapturedMain.run("check", address);
+        assertEquals(0, check.code());
+        assertTrue(check.out().startsWith("1 table, 1 row, "), "the oldest");
+        assertEquals(
+                "Warning: the database shop was not checked. Check it with the URL " + url + "/shop\n", check.err());
         stop();
 
         CapturedMain shop = CapturedMain.run("shell", file + "/shop", "-c", "SELECT 1");
