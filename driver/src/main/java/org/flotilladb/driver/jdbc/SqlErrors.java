@@ -22,16 +22,18 @@ import org.h2.mvstore.MVStoreException;
 public final class SqlErrors {
     private SqlErrors() {}
 
-    /** Converts what has escaped from the parts below a connection. As in H2's driver, an unexpected exception becomes HY000. */
-    static SQLException ofUnchecked(RuntimeException e) {
+    /** Converts what has escaped from the parts below a connection. Returns null for any other exception. */
+    static SQLException ofStoppedPart(RuntimeException e) {
         if (e instanceof KeySpaceException keys) {
             return keys.toSqlException();
         }
-
+        if (e instanceof DbException h2) {
+            return h2.getSQLException();
+        }
         return e instanceof MVStoreException
                 ? new SQLException(
                         "H2 has stopped (" + e.getMessage() + "): open another connection.", "08006", 90067, e)
-                : DbException.convert(e).getSQLException();
+                : null;
     }
 
     /** Converts an unchecked failure of a login. */

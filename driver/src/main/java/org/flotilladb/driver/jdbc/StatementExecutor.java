@@ -92,7 +92,11 @@ final class StatementExecutor {
         try {
             return work.run();
         } catch (RuntimeException e) {
-            throw SqlErrors.ofUnchecked(e);
+            SQLException known = SqlErrors.ofStoppedPart(e);
+            if (known == null) {
+                throw e;
+            }
+            throw known;
         } catch (OutOfMemoryError e) {
             // The engine reports a full heap itself, after a rollback. Here even that has failed, so the session may
             // have half a statement.

@@ -14,6 +14,7 @@ import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.command.Command;
 import org.h2.command.CommandInterface;
@@ -47,6 +48,7 @@ import org.h2.expression.Parameter;
 import org.h2.expression.condition.Comparison;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
+import org.h2.mvstore.MVStoreException;
 import org.h2.table.Table;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +88,11 @@ public final class StatementAnalyzer {
                 throw error;
             }
             return analyzer.invalid();
+        } catch (KeySpaceException | MVStoreException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            // H2's parser throws these for some wrong texts, and its own driver reports them as HY000.
+            throw DbException.convert(e);
         }
     }
 
