@@ -279,6 +279,13 @@ class PortValuesTest {
                             "SELECT doc, RAWTOHEX(raw) FROM FINAL TABLE (INSERT INTO returned VALUES (1, ?, '\\xdead')) WHERE id = ?",
                             "[7]",
                             1));
+            assertEquals(
+                    "[8],[9]",
+                    rows(
+                            client,
+                            "SELECT a.doc, b.doc FROM FINAL TABLE (INSERT INTO returned (doc) VALUES (?)) a, FINAL TABLE (INSERT INTO returned (doc) VALUES (?)) b",
+                            "[8]",
+                            "[9]"));
         }
     }
 

@@ -72,9 +72,7 @@ public final class CastRewriter {
         for (int at = index - 2;
                 at >= 0 && !in.isIn(at, Set.of(",", "(", "SET", "ARRAY"));
                 at = (in.is(at, ")") ? in.opener(at) : at) - 1) {
-            PgType type = in.is(at, ")")
-                    ? PgType.TEXT
-                    : WireType.named(List.of(in.at(at))).element();
+            PgType type = WireType.named(List.of(in.at(at))).element();
             if (type.isJson()) {
                 return List.of(in.at(index), TokenList.added(SqlToken.Kind.SYMBOL, "FORMAT JSON"));
             } else if (type == PgType.BYTEA) {

@@ -31,15 +31,14 @@ public enum StatementKind {
     public static boolean changesRows(TokenList tokens) {
         boolean hasInner = tokens.is(0, "WITH") || tokens.is(0, "EXPLAIN", "ANALYZE");
         int inner = hasInner ? tokens.find(0, CHANGES) : 0;
-        return (tokens.isIn(inner, CHANGES) && !tokens.is(inner + 1, "(")) || deltaTable(tokens) >= 0;
+        return (tokens.isIn(inner, CHANGES) && !tokens.is(inner + 1, "(")) || deltaTables(tokens).length > 0;
     }
 
-    /** The index of the parenthesis after the first FINAL TABLE, NEW TABLE or OLD TABLE, or -1. */
-    static int deltaTable(TokenList tokens) {
+    /** The indexes of the parentheses after FINAL TABLE, NEW TABLE and OLD TABLE. */
+    static int[] deltaTables(TokenList tokens) {
         return IntStream.range(2, tokens.size())
                 .filter(i -> tokens.is(i - 1, "TABLE", "(") && tokens.isIn(i - 2, DELTA_TABLES))
-                .findFirst()
-                .orElse(-1);
+                .toArray();
     }
 
     /** Whether a read-only transaction may run the statement. */

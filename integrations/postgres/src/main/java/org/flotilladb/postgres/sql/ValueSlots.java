@@ -168,8 +168,7 @@ final class ValueSlots {
     void infer(Connection connection) throws SQLException {
         inferBesideColumns(connection, 0, tokens.size());
         // H2 infers no types within FINAL TABLE (...).
-        int opener = StatementKind.deltaTable(tokens);
-        if (opener >= 0) {
+        for (int opener : StatementKind.deltaTables(tokens)) {
             inferBesideColumns(connection, opener + 1, tokens.next(opener) - 1);
         }
         int where = tokens.find(0, Set.of("WHERE"));

@@ -40,7 +40,9 @@ public enum PgType {
             BY_NAME.put(type.name(), type);
             BY_NAME.put(type.sqlName.toUpperCase(Locale.ROOT), type);
             for (String name : type.otherNames.split(",", -1)) {
-                BY_NAME.putIfAbsent(name, type);
+                if (!name.isEmpty()) {
+                    BY_NAME.putIfAbsent(name, type);
+                }
             }
         }
     }
