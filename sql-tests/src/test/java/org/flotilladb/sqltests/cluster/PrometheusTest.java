@@ -91,14 +91,16 @@ class PrometheusTest {
                 Connection load = DriverManager.getConnection(url + ";SQL_AT=NODE")) {
             execute(admin, "CREATE TABLE t (id INT PRIMARY KEY, n INT) AS VALUES (1, 0)");
             execute(admin, "CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1, '10s')");
-            List<String> queries = QUERY.matcher(Files.readString(PACKAGING.resolve("grafana-dashboard.json")))
+            String dashboard = Files.readString(PACKAGING.resolve("grafana-dashboard.json"));
+            List<String> queries = QUERY.matcher(dashboard)
                     .results()
                     .map(match -> match.group(1)
                             .replace("\\\"", "\"")
                             .replace("$job", "flotilla")
                             .replace("$__rate_interval", "20s"))
                     .toList();
-            assertEquals(23, queries.size());
+            assertEquals(dashboard.split("\"expr\"", -1).length - 1, queries.size(), "the pattern finds all queries");
+            assertFalse(queries.isEmpty());
             for (String query : queries) {
                 awaitData(query, load);
             }
