@@ -6,7 +6,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.KnownCluster;
@@ -74,11 +76,14 @@ public final class MajorityRecovery {
         recovery.checkCluster();
         recovery.checkHistories();
         recovery.checkReplicas();
-        return stores.get(0).known().getStoresList().stream()
-                .filter(store -> !recovery.isSurvivor(store.getId()))
-                .map(StoreInfo::getAddress)
-                .sorted()
-                .toList();
+        // A Store that was replaced stays known for a while, with the address of its successor.
+        List<StoreInfo> known = stores.get(0).known().getStoresList();
+        Set<String> lost = new TreeSet<>();
+        known.forEach(store -> lost.add(store.getAddress()));
+        known.stream()
+                .filter(store -> recovery.isSurvivor(store.getId()))
+                .forEach(store -> lost.remove(store.getAddress()));
+        return List.copyOf(lost);
     }
 
     /**
