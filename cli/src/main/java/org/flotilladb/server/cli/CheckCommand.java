@@ -46,7 +46,7 @@ final class CheckCommand implements Callable<Integer> {
         String function = table == null ? "FLOTILLA_CHECK()" : "FLOTILLA_CHECK(?)";
         try (Connection connection = connections.openExisting("check", url);
                 PreparedStatement statement = connection.prepareStatement("SELECT * FROM " + function)) {
-            for (String name : connections.otherDatabases("check", url)) {
+            for (String name : ConnectionOptions.otherDatabases(connection, url)) {
                 System.err.println("Warning: the database " + ErrorFormatter.oneLine(name)
                         + " was not checked. Check it with the URL " + NodeAddresses.url("check", url) + "/"
                         + ErrorFormatter.oneLine(name));

@@ -12,6 +12,7 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -170,16 +171,23 @@ public final class ConnectionOptions {
         });
     }
 
-    /** Returns the databases that a command leaves out because {@code given} has only addresses, and so selects the oldest one. */
-    public List<String> otherDatabases(String command, String given) throws SQLException {
-        try {
-            return NodeAddresses.isUrl(given)
-                    ? List.of()
-                    : databases(command, given).stream().skip(1).toList();
-        } catch (KeysRefusedException e) {
-            // This user may not list them.
-            return List.of();
+    /**
+     * Returns the databases that a command leaves out because {@code given} has only addresses, and so selects the oldest one.
+     *
+     * @param opened the connection of an administrator to the selected database
+     */
+    public static List<String> otherDatabases(Connection opened, String given) throws SQLException {
+        List<String> names = new ArrayList<>();
+        if (!NodeAddresses.isUrl(given)) {
+            try (Statement statement = opened.createStatement();
+                    ResultSet others = statement.executeQuery(
+                            "SELECT DATABASE_NAME FROM FLOTILLA.DATABASES WHERE UPPER(DATABASE_NAME) <> UPPER(CURRENT_CATALOG)")) {
+                while (others.next()) {
+                    names.add(others.getString(1));
+                }
+            }
         }
+        return names;
     }
 
     /** Returns the URL of the existing database; null for a cluster without a database. */
