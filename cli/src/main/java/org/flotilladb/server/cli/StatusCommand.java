@@ -87,9 +87,10 @@ final class StatusCommand implements Callable<Integer> {
     private static void printWarnings(ResultSet rows) throws SQLException {
         while (rows.next()) {
             if ("unreachable".equals(rows.getString("NAME"))) {
-                System.err.println("Warning: no answer from the node at " + rows.getString("NODE") + " ("
-                        + ErrorFormatter.oneLine(rows.getString("STATUS_VALUE"))
-                        + "). The cluster continues without it: start this node again.");
+                System.err.println(
+                        "Warning: no answer from the node at " + rows.getString("NODE") + " ("
+                                + ErrorFormatter.oneLine(rows.getString("STATUS_VALUE"))
+                                + "). The cluster continues without it: start this node again, or replace it if its directory is lost.");
             } else if ("backup_result".equals(rows.getString("NAME"))
                     && rows.getString("STATUS_VALUE").startsWith("FAILED")) {
                 System.err.println("Warning: the backups of the " + rows.getString("NODE")

@@ -172,7 +172,7 @@ class UnavailableClusterTest {
         CapturedMain status = await(run -> run.code() == 0, "status", all);
         assertEquals(
                 "Warning: no answer from the node at " + addresses.get(2)
-                        + " (connection refused). The cluster continues without it: start this node again.\n",
+                        + " (connection refused). The cluster continues without it: start this node again, or replace it if its directory is lost.\n",
                 status.err());
         assertContains(status.out(), addresses.get(2) + "\tunreachable\tconnection refused\n");
     }

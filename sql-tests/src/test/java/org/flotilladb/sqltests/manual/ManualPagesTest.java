@@ -69,7 +69,8 @@ class ManualPagesTest {
         assertEquals(5000, orders());
 
         execute("DELETE FROM orders WHERE customer = 42");
-        run(page, "Get single rows back", 3);
+        run(page, "Get single rows back", 5);
+        execute("DROP TABLE old_orders");
         assertEquals(5000, orders());
         terminal.run(page.next("Take a backup"));
 

@@ -54,8 +54,8 @@ public final class DatabaseDirectory {
         return new KeySpaceException(
                 FailureKind.REFUSED,
                 "The restore of the database " + name
-                        + " has not finished: wait for it. If its command was interrupted, run"
-                        + " './flotilla restore' again, or remove its data with the option --discard.");
+                        + " has not finished: wait for it. A restore at the start of the nodes needs nothing else. Only if the"
+                        + " command './flotilla restore' was interrupted, run it again, or remove its partial data with the option --discard.");
     }
 
     /** The names of all databases, the oldest first. */

@@ -167,8 +167,8 @@ public final class NodeBackups implements AutoCloseable {
     }
 
     private String waits(String subject) {
-        return subject + " waits for its restore (BACKUPS or RESTORE_FROM). If this lasts, the log of the node "
-                + store.address() + " has the cause.";
+        return subject
+                + " waits for its restore (BACKUPS or RESTORE_FROM). If this lasts, the log of one of the nodes has the cause.";
     }
 
     /** Lets clients create the databases that the place does not have. This needs no cluster, so it is usually done before they can. */

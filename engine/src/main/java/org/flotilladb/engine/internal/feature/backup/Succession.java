@@ -177,6 +177,7 @@ final class Succession {
         long patienceNs = values.schedule() == null || !HistoryRule.PARENT_IS_SILENT.holds()
                 ? 0
                 : 1_000_000 * values.schedule().patienceMs();
+        boolean hasTold = false;
         while (survey != null) {
             boolean hasWaited = clock.nanoTime().getAsLong() - survey.takenNs >= patienceNs;
             RunHistory history = new RunHistory(point.place());
@@ -200,6 +201,12 @@ final class Succession {
                     throw new OutdatedException(point.place());
                 }
                 return true;
+            }
+            if (mode != null && !hasTold) {
+                // A start shows no progress.
+                listener.note("The restore of " + target.database() + " waits up to " + patienceNs / 1_000_000_000L
+                        + " s, to make sure that its original no longer writes to " + point.place() + ".");
+                hasTold = true;
             }
             listener.progress("Checking that the original has ended", 0, 0, 0);
             clock.pause(POLL_NS);
