@@ -213,7 +213,9 @@ public class PlansTest {
 
     @Test
     void pageAfterALargeOffsetKeepsTheIndexOfItsOrder() throws SQLException {
-        String plan = explain(db, "SELECT * FROM sales ORDER BY sold LIMIT 20 OFFSET 15000");
-        assertTrue(plan.contains("BY_DAY"), plan);
+        for (int offset = 1000; offset < 20_000; offset += 3000) {
+            String plan = explain(db, "SELECT * FROM sales ORDER BY sold LIMIT 20 OFFSET " + offset);
+            assertTrue(plan.contains("BY_DAY"), plan);
+        }
     }
 }

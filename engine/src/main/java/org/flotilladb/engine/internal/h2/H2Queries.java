@@ -91,6 +91,11 @@ public final class H2Queries {
         return (IndexCursor) H2Fields.CURSOR.get(filter);
     }
 
+    /** H2 2.5 has no method for this. */
+    public static boolean isReverse(TableFilter filter) {
+        return H2Fields.IS_REVERSE.isSet(cursor(filter));
+    }
+
     public static void setCursor(TableFilter filter, IndexCursor value) {
         H2Fields.CURSOR.set(filter, value);
     }

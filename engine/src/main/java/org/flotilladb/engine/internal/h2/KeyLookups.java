@@ -34,7 +34,7 @@ public final class KeyLookups {
                         .allMatch(column -> conditions.stream().anyMatch(each -> selectsOneValue(each, column)));
     }
 
-    private static boolean isEquality(IndexCondition condition) {
+    public static boolean isEquality(IndexCondition condition) {
         return condition.getCompareType() == Comparison.EQUAL
                 || condition.getCompareType() == Comparison.EQUAL_NULL_SAFE;
     }

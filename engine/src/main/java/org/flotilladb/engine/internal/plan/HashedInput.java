@@ -227,7 +227,7 @@ final class HashedInput implements RunningCommand.Kept {
         boolean isComplete = false;
         try {
             RestartingCursor rows = new RestartingCursor();
-            rows.setIndex(source, source == filter.getIndex() && filter.isIndexReverse());
+            rows.setIndex(source, source == filter.getIndex() && H2Queries.isReverse(filter));
             rows.find(session, keys().fixedSearch);
             isComplete = rows.isAlwaysFalse() || fill(session, rows, built, maxRows);
         } catch (DbException e) {

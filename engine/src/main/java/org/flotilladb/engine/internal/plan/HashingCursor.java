@@ -69,7 +69,7 @@ public class HashingCursor extends RestartingCursor {
     static void install(TableFilter filter) {
         if (filter.getIndex() != null && !(H2Queries.cursor(filter) instanceof HashingCursor)) {
             HashingCursor cursor = new HashingCursor(filter);
-            cursor.setIndex(filter.getIndex(), filter.isIndexReverse());
+            cursor.setIndex(filter.getIndex(), H2Queries.isReverse(filter));
             H2Queries.setCursor(filter, cursor);
         }
     }

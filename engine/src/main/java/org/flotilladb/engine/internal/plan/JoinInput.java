@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.SearchValues;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.plan.Conjunct.Equality;
@@ -250,7 +251,7 @@ final class JoinInput {
     }
 
     private boolean hasOneValue(Column column) {
-        return bounds(0).stream().anyMatch(each -> TableEstimates.isEquality(each) && each.getColumn() == column);
+        return bounds(0).stream().anyMatch(each -> KeyLookups.isEquality(each) && each.getColumn() == column);
     }
 
     private double otherShare(List<Conjunct> joining) {

@@ -67,7 +67,7 @@ final class PlanChoice {
 
     Planner.Estimate choose() {
         Candidate present = present();
-        double margin = StepCosts.areLowered() || written.size() > MAX_INPUTS_OF_H2 ? 1 : MIN_GAIN;
+        double margin = StepCosts.areLowered() ? 1 : MIN_GAIN;
         Candidate best = Collections.min(candidates(present), Comparator.comparingDouble(this::costNs));
         boolean changes = written.size() > MAX_INPUTS_OF_H2 || costNs(best) * margin < costNs(present);
         Candidate chosen = changes ? best : present;
@@ -93,7 +93,7 @@ final class PlanChoice {
         int sorted = select == null ? 0 : H2Queries.indexSortedColumns(select);
         return new Candidate(
                 Objects.requireNonNull(order),
-                sorted > 0 ? new IndexSort(first.getIndex(), sorted, first.isIndexReverse()) : null,
+                sorted > 0 ? new IndexSort(first.getIndex(), sorted, H2Queries.isReverse(first)) : null,
                 select != null && H2Queries.hasSortedGroups(select));
     }
 
@@ -166,7 +166,10 @@ final class PlanChoice {
         if (sorts || select.isWindowQuery() || (select.isGroupQuery() && !candidate.isGrouped)) {
             return order.costNs() + order.rows() * StepCosts.SORT_ROW_NS;
         }
-        double share = planner.readShare(select, select.isGroupQuery() ? groups(order.rows()) : order.rows());
+        double share = planner.readShare(
+                select,
+                select.isGroupQuery() ? groups(order.rows()) : order.rows(),
+                keepsAllRows(order) && !select.isGroupQuery());
         if (sort != null
                 && sort.getSortedColumns() != IndexSort.FULLY_SORTED
                 && !sort.getIndex().getIndexType().isScan()) {
@@ -181,13 +184,16 @@ final class PlanChoice {
     /** The entries before an OFFSET need no rows, unless a condition does. */
     private double skippedFetchesNs(JoinOrder order) {
         JoinStep step = order.step();
-        boolean skips =
-                written.size() == 1 && TableEstimates.hasEntries(step.index()) && step.keptRows() >= step.foundRows();
+        boolean skips = keepsAllRows(order) && TableEstimates.hasEntries(step.index());
         double rows = skips ? Math.min(planner.offset(Objects.requireNonNull(select)), step.foundRows()) : 0;
         StepCosts costs = StepCosts.of(step.index().getTable());
         // An index that suffices costs only its entries anyway.
         double fetchesNs = Math.max(0, order.costNs() - step.foundRows() * costs.entryNs());
         return rows == 0 ? 0 : fetchesNs * rows / step.foundRows();
+    }
+
+    private boolean keepsAllRows(JoinOrder order) {
+        return written.size() == 1 && order.step().keptRows() >= order.step().foundRows();
     }
 
     /** Nothing here can fail, so a plan is never half changed. */

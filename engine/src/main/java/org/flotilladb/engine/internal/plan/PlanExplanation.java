@@ -53,7 +53,8 @@ final class PlanExplanation {
     private static String line(TableFilter filter, boolean hasRun) {
         HashingCursor cursor = HashingCursor.of(filter);
         JoinStep estimate = Objects.requireNonNull(cursor.estimate);
-        String name = filter.getTable() instanceof DerivedTable || !filter.hasAlias()
+        String name = filter.getTable() instanceof DerivedTable
+                        || filter.getTableAlias().equals(filter.getTable().getName())
                 ? filter.getTableAlias()
                 : filter.getTable().getName() + " " + filter.getTableAlias();
         String text = name + ": estimated " + counts(estimate.foundRows(), estimate.searches())

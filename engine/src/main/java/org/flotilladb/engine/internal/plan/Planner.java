@@ -16,6 +16,7 @@ import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.H2Statements;
+import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.PlanParts;
 import org.flotilladb.engine.internal.h2.PlanState;
 import org.flotilladb.engine.internal.h2.QueryLimits;
@@ -335,7 +336,8 @@ public final class Planner {
                         || IndexOrder.givesOrder(first, first.getIndex(), H2Queries.indexConditions(first)))
                 && !select.isGroupQuery()
                 && !select.isWindowQuery();
-        return new Estimate(rows, stopsAtLimit ? costNs * readShare(Objects.requireNonNull(select), rows) : costNs);
+        return new Estimate(
+                rows, stopsAtLimit ? costNs * readShare(Objects.requireNonNull(select), rows, false) : costNs);
     }
 
     /** @param isCovered whether the query needs no row beside the entries */
@@ -344,8 +346,7 @@ public final class Planner {
         boolean hasEntries = TableEstimates.hasEntries(index);
         double rowNs = hasEntries ? costs.entryNs() + (isCovered ? 0 : costs.fetchNs()) : costs.scanRowNs();
         for (IndexCondition each : conditions) {
-            boolean hasNumber =
-                    TableEstimates.isEquality(each) && each.getColumn().getColumnId() < 0;
+            boolean hasNumber = KeyLookups.isEquality(each) && each.getColumn().getColumnId() < 0;
             if (each.isAlwaysFalse() || hasNumber) {
                 return new Estimate(1, costs.keyNs());
             }
@@ -375,7 +376,7 @@ public final class Planner {
         }
         for (Map.Entry<TableFilter, List<Column>> each : columns.entrySet()) {
             boolean isSearched = H2Queries.indexConditions(each.getKey()).stream()
-                            .filter(TableEstimates::isEquality)
+                            .filter(KeyLookups::isEquality)
                             .map(IndexCondition::getColumn)
                             .toList()
                             .containsAll(each.getValue())
@@ -407,9 +408,12 @@ public final class Planner {
         return limits == null ? 0 : limits.offset();
     }
 
-    /** The share of its rows that a query reads if it returns them in the order in which it finds them. */
-    double readShare(Select select, double rows) {
-        return Math.min(1, LIMIT_FACTOR * limit(select) / rows);
+    /** The share of its rows that a query reads if it returns them in the order in which it finds them.
+     *
+     * @param isExact whether each row that it reads counts for the limit
+     */
+    double readShare(Select select, double rows, boolean isExact) {
+        return Math.min(1, (isExact ? 1 : LIMIT_FACTOR) * limit(select) / rows);
     }
 
     /** Whether evaluating an expression now has no effect, and gives the value that it will have. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.SearchValues;
 import org.flotilladb.engine.internal.statistics.TableSample;
 import org.h2.engine.SessionLocal;
@@ -121,7 +122,7 @@ final class TableEstimates {
         boolean hasList = false;
         Column ranged = null;
         for (int i = 0; i < (unique > 0 ? unique : columns.length) && ranged == null; i++) {
-            IndexCondition one = find(conditions, columns[i], TableEstimates::isEquality);
+            IndexCondition one = find(conditions, columns[i], KeyLookups::isEquality);
             IndexCondition list = one != null || hasList ? null : find(conditions, columns[i], SearchValues::isList);
             if (one == null && list == null) {
                 ranged = columns[i];
@@ -143,11 +144,6 @@ final class TableEstimates {
         return new IndexUse(searches, rows() * share);
     }
 
-    static boolean isEquality(IndexCondition condition) {
-        return condition.getCompareType() == Comparison.EQUAL
-                || condition.getCompareType() == Comparison.EQUAL_NULL_SAFE;
-    }
-
     private static @Nullable IndexCondition find(
             List<IndexCondition> conditions, Column column, Predicate<IndexCondition> kind) {
         for (IndexCondition each : conditions) {
@@ -167,7 +163,7 @@ final class TableEstimates {
         List<Column> equal = new ArrayList<>();
         double share = 1;
         for (Column column : filter.getColumns()) {
-            if (find(conditions, column, each -> isEquality(each) || SearchValues.isList(each)) != null) {
+            if (find(conditions, column, each -> KeyLookups.isEquality(each) || SearchValues.isList(each)) != null) {
                 equal.add(column);
             } else if (find(conditions, column, each -> each.isStart() || each.isEnd()) != null) {
                 share *= rangeShare(column, conditions);
@@ -180,7 +176,7 @@ final class TableEstimates {
         List<Column> unknown = new ArrayList<>();
         double share = 1;
         for (Column column : columns) {
-            IndexCondition one = find(conditions, column, TableEstimates::isEquality);
+            IndexCondition one = find(conditions, column, KeyLookups::isEquality);
             Value value = one == null ? null : planner.valueOf(one.getExpression());
             if (one == null) {
                 share *= listShare(Objects.requireNonNull(find(conditions, column, SearchValues::isList)), column);
