@@ -19,7 +19,8 @@ public enum Optimization {
     BATCH_READS,
     CLAIMS,
     CLAIMED_RANGES,
-    LATE_READS;
+    LATE_READS,
+    SELECTED_ROWS;
 
     private static final boolean HAS_SWITCHES = Boolean.getBoolean("flotilla.failPoints");
 

@@ -51,6 +51,8 @@ public enum Shortcut {
     CLAIMED_CANDIDATES,
     /** The first read of a snapshot takes its timestamp. */
     LATE_SNAPSHOT,
+    /** A write of a row that FOR UPDATE has returned needs no timestamp. */
+    SELECTED_ROW,
     /** The items of a batch run as one statement. */
     BATCH_AS_ONE,
     /** The rows of a batch are read before its items run. */

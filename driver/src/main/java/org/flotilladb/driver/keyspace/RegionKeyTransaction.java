@@ -101,6 +101,11 @@ final class RegionKeyTransaction implements StatementTransaction {
     }
 
     @Override
+    public boolean confirmBySelectedRow(BooleanSupplier isCatalogNewest) {
+        return transaction.confirmBySelectedRow(isCatalogNewest);
+    }
+
+    @Override
     public boolean dropUnconfirmed() {
         boolean drops = transaction.isUnconfirmed();
         transaction.dropUnconfirmed();

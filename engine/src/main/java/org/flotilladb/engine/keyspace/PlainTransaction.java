@@ -106,6 +106,11 @@ public abstract class PlainTransaction implements StatementTransaction {
     public void confirm() {}
 
     @Override
+    public boolean confirmBySelectedRow(BooleanSupplier isCatalogNewest) {
+        return false;
+    }
+
+    @Override
     public boolean dropUnconfirmed() {
         return false;
     }

@@ -220,6 +220,13 @@ public interface StatementTransaction extends KeyTransaction {
     /** Takes a deferred timestamp that is still missing, also after the end of the transaction. Only then are results valid. */
     void confirm();
 
+    /**
+     * Takes the place of {@link #confirm} at the end of a statement that has read only a row that FOR UPDATE had locked. Returns false otherwise.
+     *
+     * @param isCatalogNewest whether the catalog of the statement is still the newest one
+     */
+    boolean confirmBySelectedRow(BooleanSupplier isCatalogNewest);
+
     /** Undoes the writes and plans of a statement whose deferred timestamp is still missing, and returns whether it is. */
     boolean dropUnconfirmed();
 

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
@@ -54,6 +55,8 @@ public final class Transaction {
 
     private final WriteBuffer buffer;
     private final SchemaVersions schemaVersions = new SchemaVersions();
+
+    private final SelectedRows selected = new SelectedRows();
 
     private final TransactionTimestamps timestamps;
     private final TransactionLocks locks;
@@ -588,15 +591,48 @@ public final class Transaction {
      * @param thread identifies the caller. Its own commits are protected at once, the others after 100 ms
      */
     public CompletableFuture<byte[]> lockForUpdate(byte[] key, long waitMs, Object thread) {
-        return locks.lock(key, waitMs, false, thread).thenApply(LockedRow::value);
+        // The lock of a written key returns the own value, which a rollback to a savepoint may undo.
+        boolean isStored = readCommitted && !buffer().isWritten(key);
+        return locks.lock(key, waitMs, false, thread).thenApply(row -> {
+            if (isStored && row.value() != null && !Optimization.SELECTED_ROWS.isOff()) {
+                selected.add(key, row.value());
+            }
+            return row.value();
+        });
     }
 
     /** Like {@link #lock}, in place of a read. Without a value in the result, the caller must read and lock as usual. */
     public CompletableFuture<LockedRow> lockIfPresent(byte[] key, long waitMs) {
         WriteBuffer.Change own = buffer().get(key);
-        return locks.readsNewest() && (own == null || (own.held() && !own.isWritten()))
-                ? locks.lock(key, waitMs, true, null)
-                : CompletableFuture.completedFuture(new LockedRow(null, false));
+        if (!locks.readsNewest() || (own != null && (!own.held() || own.isWritten()))) {
+            return CompletableFuture.completedFuture(new LockedRow(null, false));
+        }
+        byte[] value = own == null ? null : selected.take(key);
+        if (value == null) {
+            return locks.lock(key, waitMs, true, null);
+        }
+        LateStatement statement = timestamps.late();
+        if (statement != null) {
+            statement.usesSelectedRow(own.forUpdateTs());
+        }
+        return CompletableFuture.completedFuture(new LockedRow(value, false));
+    }
+
+    /**
+     * Confirms a statement without a request if it has read only a row that FOR UPDATE had locked. The statement must read and write nothing afterwards.
+     *
+     * @param isCatalogNewest whether the catalog of the statement is still the newest one
+     * @return false if the statement still needs its timestamp, or has it
+     */
+    public boolean confirmBySelectedRow(BooleanSupplier isCatalogNewest) {
+        LateStatement statement = timestamps.late();
+        long lockTs = statement == null ? 0 : statement.selectedRowTs();
+        synchronized (this) {
+            if (lockTs == 0 || schemaVersions.hasPending()) {
+                return false;
+            }
+        }
+        return isCatalogNewest.getAsBoolean() && timestamps.confirmedByLock(statement, lockTs);
     }
 
     /**

@@ -285,6 +285,18 @@ final class TransactionTimestamps {
         }
     }
 
+    /** Like {@link #confirmed}, but the timestamp serves only the conflicts of the writes. No read may use it. */
+    boolean confirmedByLock(LateStatement statement, long lockTs) {
+        synchronized (transaction) {
+            if (late != statement) {
+                return false;
+            }
+            buffer.confirm(lateMark, lockTs);
+            late = null;
+            return true;
+        }
+    }
+
     /** The leader has confirmed the statement with the commit. */
     void committed() {
         late = null;

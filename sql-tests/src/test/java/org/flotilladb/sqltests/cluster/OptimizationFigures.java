@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Measures each {@link Optimization} with one session, in short rounds with and without it. All nodes are in this process, so that a
- * switch reaches them. The first node leads, and the third belongs to an application. {@code flotilla.optimization} selects one.
+ * switch reaches them. The first node leads, and the third belongs to an application. {@code flotilla.optimization} selects some, with commas between them.
  */
 @Tag("figures")
 class OptimizationFigures {
@@ -69,9 +69,15 @@ class OptimizationFigures {
         compare(Optimization.EARLY_VALUES, application, "INSERT INTO ordered (n) VALUES (?)", 10, this::anyId);
         application.setAutoCommit(false);
         compare(Optimization.LATER_LOCKS, application, "INSERT INTO ordered (n) VALUES (?)", 1, this::anyId);
-        String take = "SELECT id FROM t WHERE id > ? ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED";
+        String take = "SELECT id FROM t WHERE id >= ? ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED";
         compare(Optimization.CLAIMS, application, take, 1, this::anyId);
         compare(Optimization.CLAIMED_RANGES, application, take, 1, this::anyId);
+        compare(
+                Optimization.SELECTED_ROWS,
+                application,
+                "SELECT n FROM t WHERE id = ? FOR UPDATE;" + update,
+                1,
+                this::anyId);
         application.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
         compare(Optimization.LATE_READS, application, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
         compare(Optimization.SORTED_RUNS, client, "INSERT INTO appended VALUES (?)", 4000, () -> ++lastId);
@@ -101,7 +107,7 @@ class OptimizationFigures {
         execute(file, "CREATE TABLE scattered (id BIGINT PRIMARY KEY)");
         try (PreparedStatement insert = file.prepareStatement("INSERT INTO scattered VALUES (?)")) {
             for (int i = 0; i < 80 * SECONDS; i++) {
-                run(insert, 1000, random::nextLong);
+                run(List.of(insert), 1000, random::nextLong);
             }
         }
         compare(Optimization.KEY_FILTERS, file, "SELECT COUNT(*) FROM scattered WHERE id = ?", 1, random::nextLong);
@@ -182,57 +188,68 @@ class OptimizationFigures {
         }
     }
 
-    private static void compare(
+    /** @param sql one statement, or those of a transaction with semicolons between them. They get the same parameter */
+    private void compare(
             Optimization optimization, Connection connection, String sql, int batch, LongSupplier parameters)
             throws SQLException {
-        if (!System.getProperty("flotilla.optimization", optimization.name()).equals(optimization.name())) {
+        String selected = System.getProperty("flotilla.optimization", optimization.name());
+        if (!List.of(selected.split(",", -1)).contains(optimization.name())) {
             return;
         }
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            double[] ratios = new double[PAIRS];
-            double with = 0;
-            for (int i = 0; i < PAIRS; i++) {
-                optimization.setOff(true);
-                double without = rowsPerSecond(statement, batch, parameters);
-                optimization.setOff(false);
-                with = rowsPerSecond(statement, batch, parameters);
-                ratios[i] = with / without;
-            }
-            // The first half warms the code up.
-            double[] warm = Arrays.stream(ratios, PAIRS / 2, PAIRS).sorted().toArray();
-            System.out.printf(
-                    "%-20s %.2f times the speed without it (median; quartiles %.2f, %.2f), %.0f rows a second%n",
-                    optimization, warm[warm.length / 2], warm[warm.length / 4], warm[3 * warm.length / 4], with);
+        List<PreparedStatement> statements = new ArrayList<>();
+        for (String each : sql.split(";", -1)) {
+            statements.add(connection.prepareStatement(each));
         }
+        statements.forEach(opened::push);
+        double[] ratios = new double[PAIRS];
+        double with = 0;
+        for (int i = 0; i < PAIRS; i++) {
+            optimization.setOff(true);
+            double without = rowsPerSecond(statements, batch, parameters);
+            optimization.setOff(false);
+            with = rowsPerSecond(statements, batch, parameters);
+            ratios[i] = with / without;
+        }
+        // The first half warms the code up.
+        double[] warm = Arrays.stream(ratios, PAIRS / 2, PAIRS).sorted().toArray();
+        System.out.printf(
+                "%-20s %.2f times the speed without it (median; quartiles %.2f, %.2f), %.0f rows a second%n",
+                optimization, warm[warm.length / 2], warm[warm.length / 4], warm[3 * warm.length / 4], with);
     }
 
-    private static double rowsPerSecond(PreparedStatement statement, int batch, LongSupplier parameters)
+    private static double rowsPerSecond(List<PreparedStatement> statements, int batch, LongSupplier parameters)
             throws SQLException {
         long beganNs = System.nanoTime();
         long rows = 0;
         do {
-            run(statement, batch, parameters);
+            run(statements, batch, parameters);
             rows += batch;
         } while (System.nanoTime() - beganNs < SECONDS * 1_000_000_000L / (2 * PAIRS));
         return rows * 1e9 / (System.nanoTime() - beganNs);
     }
 
-    private static void run(PreparedStatement statement, int batch, LongSupplier parameters) throws SQLException {
+    private static void run(List<PreparedStatement> statements, int batch, LongSupplier parameters)
+            throws SQLException {
+        PreparedStatement first = statements.get(0);
         if (batch > 1) {
             for (int i = 0; i < batch; i++) {
-                statement.setLong(1, parameters.getAsLong());
-                statement.addBatch();
+                first.setLong(1, parameters.getAsLong());
+                first.addBatch();
             }
-            assertEquals(batch, Arrays.stream(statement.executeBatch()).sum());
+            assertEquals(batch, Arrays.stream(first.executeBatch()).sum());
             return;
         }
-        statement.setLong(1, parameters.getAsLong());
-        if (statement.execute()) {
-            try (ResultSet result = statement.getResultSet()) {
-                assertTrue(result.next());
+        long parameter = parameters.getAsLong();
+        for (PreparedStatement statement : statements) {
+            statement.setLong(1, parameter);
+            if (statement.execute()) {
+                try (ResultSet result = statement.getResultSet()) {
+                    assertTrue(result.next());
+                }
             }
-        } else if (!statement.getConnection().getAutoCommit()) {
-            statement.getConnection().commit();
+        }
+        if (!first.getConnection().getAutoCommit()) {
+            first.getConnection().commit();
         }
     }
 }

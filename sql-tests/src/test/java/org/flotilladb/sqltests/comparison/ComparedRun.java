@@ -150,6 +150,8 @@ final class ComparedRun implements AutoCloseable {
             linkedRound();
             if (round == rounds / 3) {
                 changeBesideLongStatement();
+            } else if (round == rounds / 5) {
+                changeSelectedRows();
             } else if (round == rounds / 2 && place == ComparedPlace.REPLICA) {
                 insertGeneratedKeys();
             } else if (round == rounds / 2 && place == ComparedPlace.FILE) {
@@ -373,6 +375,27 @@ final class ComparedRun implements AutoCloseable {
             }
             return null;
         });
+    }
+
+    /** The grammar rarely writes by key just the row that it has locked. */
+    private void changeSelectedRows() throws Exception {
+        setAutoCommit(false);
+        for (int i = 1; i <= 16; i++) {
+            String table = random.nextBoolean() ? "t1" : "t2";
+            String row = " WHERE id = " + random.nextInt(QueryGrammar.TABLE_ROWS);
+            List<String> writes = List.of(
+                    "UPDATE " + table + " SET a = ?, s = 's1'",
+                    "UPDATE " + table + " SET b = 6 / ?",
+                    "UPDATE " + table + " SET a = (SELECT MAX(a) FROM t3 WHERE id = ?)",
+                    "DELETE FROM " + table);
+            compare(new Generated("SELECT id, a, b, s FROM " + table + row + " FOR UPDATE", Form.LOCKING_QUERY, null));
+            maybeUseSavepoint();
+            compare(new Generated(writes.get(random.nextInt(writes.size())) + row, Form.WRITE, table));
+            maybeUseSavepoint();
+            if (i % 4 == 0) {
+                endTransaction(random.nextBoolean());
+            }
+        }
     }
 
     /** Only a node that does not lead locks such keys later, so the grammar alone would reach this too rarely. */

@@ -108,6 +108,33 @@ class LongTransactionScenarioTest extends ReadScenario {
     }
 
     @Test
+    void selectedRowIsWrittenWithTheTimestampOfALockBelowTheSafePoint() {
+        form();
+        Transaction holder = begin(client, true);
+        long lockTs = holder.readTs().join();
+        assertNull(outcome(holder.lockForUpdate(KEY, 0, THREAD)));
+        renew(holder);
+        assertNull(outcome(rival.split(KEY)));
+        awaitSafePoint(lockTs);
+        lead(
+                world.servers().stream()
+                        .filter(server -> server.store().tryTimestamp() > 0)
+                        .findFirst()
+                        .orElseThrow(),
+                KEY);
+
+        holder.beginStatement();
+        assertNull(outcome(holder.deferTimestamp(true)));
+        assertEquals(
+                "0", WorkloadKeys.text(holder.lockIfPresent(KEY, 0).getNow(null).value()));
+        holder.put(KEY, WorkloadKeys.bytes("1"));
+        holder.put(ROW, new byte[1]);
+        assertTrue(holder.confirmBySelectedRow(() -> true));
+        assertNull(outcome(holder.commit(LIMIT_MS, THREAD)));
+        await("the write is visible", () -> "1".equals(read(leaderOf(region(KEY)))));
+    }
+
+    @Test
     void openResultKeepsItsHistory() {
         form();
         Transaction reader = begin(client, true);

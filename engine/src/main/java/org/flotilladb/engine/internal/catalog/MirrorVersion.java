@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 
@@ -191,6 +192,21 @@ public final class MirrorVersion {
      */
     public boolean isNewest(KeyTransaction reader) {
         return isVersion(reader.peekAll(versionKey).get(0));
+    }
+
+    /** Returns whether a read of the newest versions shows that the mirror has the newest catalog. */
+    public boolean isNewestNow() {
+        if (!keySpace().servesNewest() || retired) {
+            return false;
+        }
+        StatementTransaction reader = transactions.newestReader();
+        try {
+            return readNewest(reader) && isNewest(reader);
+        } catch (KeySpaceException e) {
+            return false;
+        } finally {
+            reader.rollback();
+        }
     }
 
     /** Returns whether the mirror shows the version that is stored in this value of the version key. */

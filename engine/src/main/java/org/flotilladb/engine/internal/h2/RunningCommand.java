@@ -397,6 +397,11 @@ public final class RunningCommand {
         }
     }
 
+    /** Returns whether a change of a table, or another statement, has begun and not ended. */
+    public boolean isWithinChange() {
+        return scope != null || isNested();
+    }
+
     public boolean isChanging(Table table) {
         return scope != null && scope.table == table;
     }

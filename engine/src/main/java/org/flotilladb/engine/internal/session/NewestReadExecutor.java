@@ -8,12 +8,10 @@ import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
 import org.flotilladb.engine.internal.h2.QueryRunner;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
-import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -180,18 +178,6 @@ final class NewestReadExecutor {
 
     /** Returns whether a replica in this process shows that the mirror has the newest catalog. */
     boolean isMirrorNewest() {
-        CatalogMirror mirror = connection.mirror();
-        if (!mirror.keySpace().servesNewest() || mirror.retired()) {
-            return false;
-        }
-        StatementTransaction reader = mirror.transactions().newestReader();
-        try {
-            return mirror.catalogVersion().readNewest(reader)
-                    && mirror.catalogVersion().isNewest(reader);
-        } catch (KeySpaceException e) {
-            return false;
-        } finally {
-            reader.rollback();
-        }
+        return connection.mirror().catalogVersion().isNewestNow();
     }
 }

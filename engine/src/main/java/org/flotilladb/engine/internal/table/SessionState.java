@@ -56,11 +56,20 @@ public final class SessionState extends SessionTransaction {
         return batchReads;
     }
 
-    /** Called after the last row of a change, while H2 can still undo it. The commit confirms a single statement. */
-    void changeEnds() {
+    /**
+     * Called after the last row of a change, while H2 can still undo it. The commit confirms a single statement.
+     *
+     * @param isLast false for a change within another one, such as a cascade
+     */
+    void changeEnds(boolean isLast) {
         try {
             locks.changeEnds();
-            if (!isSingle()) {
+            if (isSingle()) {
+                return;
+            }
+            if (isLast) {
+                confirmAtEnd();
+            } else {
                 confirm();
             }
         } catch (KeySpaceException e) {

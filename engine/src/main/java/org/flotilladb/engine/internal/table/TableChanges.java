@@ -76,7 +76,7 @@ final class TableChanges {
         if (running != null) {
             finishChangedRows(session);
             running.changeEnds(table);
-            table.state(session).changeEnds();
+            table.state(session).changeEnds(!running.isWithinChange());
         }
     }
 

@@ -373,6 +373,14 @@ public abstract class SessionTransaction {
         }
     }
 
+    /** Like {@link #confirm}, after the last read and write of the statement. That may need no request. */
+    protected void confirmAtEnd() {
+        if (deferred != null
+                && !Shortcut.SELECTED_ROW.countIf(deferred.confirmBySelectedRow(catalogVersion::isNewestNow))) {
+            deferred.confirm();
+        }
+    }
+
     /** Whether the transaction ends with its statement. */
     protected boolean isSingle() {
         return single;

@@ -55,6 +55,10 @@ public final class SchemaVersions {
                 : new Plan(plan.fence.toBuilder().setTimestamp(timestamp).build(), plan.mark));
     }
 
+    public boolean hasPending() {
+        return byPrefix.values().stream().anyMatch(Plan::isPending);
+    }
+
     /** Removes the plans of a statement that has ended without a timestamp. */
     public void removePending() {
         byPrefix.values().removeIf(Plan::isPending);

@@ -44,6 +44,8 @@ public final class LateStatement {
     private final long earlierSequenceRequests;
     private final List<EarlyRead> reads = new ArrayList<>();
     private boolean readsEarly;
+    /** 0, or the timestamp of the lock of the row that the statement has taken from an earlier FOR UPDATE. */
+    private long selectedRowTs;
 
     /** @param onTimestamp receives the timestamp that a leader has taken for a read or a claim */
     public LateStatement(RegionClient client, boolean readsEarly, ObjLongConsumer<LateStatement> onTimestamp) {
@@ -225,6 +227,17 @@ public final class LateStatement {
         long timestamp = client.placement().timestampAfter(earlierSequenceRequests);
         // The epoch is read second, so that it is at least that of the timestamp.
         return reads.isEmpty() && client.placement().catalogEpoch() == catalogEpoch ? timestamp : 0;
+    }
+
+    public synchronized void usesSelectedRow(long lockTs) {
+        selectedRowTs = lockTs;
+    }
+
+    /** The timestamp of the lock of a selected row, if the statement has no other read to repeat. Otherwise 0. */
+    public synchronized long selectedRowTs() {
+        return reads.isEmpty() || client.environment().failPoints().hit("selected-row-confirms-other-reads")
+                ? selectedRowTs
+                : 0;
     }
 
     /** Takes the timestamp with a request of its own. Fails with UNCONFIRMED if the statement would have seen something else. */
