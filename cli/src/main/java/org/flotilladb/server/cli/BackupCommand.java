@@ -2,7 +2,6 @@ package org.flotilladb.server.cli;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.DatabaseBackups;
@@ -51,21 +50,20 @@ public final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws SQLException {
         int threadCount = threads.count();
-        BackupInfo info;
-        List<String> others;
-        try (Connection connection = connections.openExisting("backup", url);
-                ProgressBar bar = ProgressBar.onStandardError()) {
+        try (Connection connection = connections.openExisting("backup", url)) {
             if (!connection.isWrapperFor(DatabaseBackups.class)) {
                 throw new UsageException("backup wants a database of Flotilla, whose URL begins with jdbc:flotilla:");
             }
-            info = connection.unwrap(DatabaseBackups.class).take(target, full, threadCount, bar);
-            others = ConnectionOptions.otherDatabases(connection, url);
-        }
-        System.out.println("Wrote " + info.file() + ": " + info.summary() + ".");
-        for (String name : others) {
-            System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
-                    + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
-                    + ErrorFormatter.oneLine(name));
+            BackupInfo info;
+            try (ProgressBar bar = ProgressBar.onStandardError()) {
+                info = connection.unwrap(DatabaseBackups.class).take(target, full, threadCount, bar);
+            }
+            System.out.println("Wrote " + info.file() + ": " + info.summary() + ".");
+            for (String name : ConnectionOptions.otherDatabases(connection, url)) {
+                System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
+                        + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
+                        + ErrorFormatter.oneLine(name));
+            }
         }
         return 0;
     }
