@@ -218,4 +218,12 @@ public class PlansTest {
             assertTrue(plan.contains("BY_DAY"), plan);
         }
     }
+
+    @Test
+    void explanationNamesTheTableBehindAnAliasOrASynonym() throws SQLException {
+        rows(db, "CREATE SYNONYM receipts FOR sales");
+        assertTrue(explain(db, "SELECT * FROM sales").contains("/* SALES: estimated"));
+        assertTrue(explain(db, "SELECT * FROM sales s").contains("/* SALES S: estimated"));
+        assertTrue(explain(db, "SELECT * FROM receipts").contains("/* SALES RECEIPTS: estimated"));
+    }
 }

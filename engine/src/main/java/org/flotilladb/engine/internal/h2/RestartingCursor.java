@@ -25,7 +25,7 @@ public class RestartingCursor extends IndexCursor {
         Object own = H2Fields.CURSOR.get(filter);
         if (filter.getIndex() != null && !(own instanceof RestartingCursor)) {
             RestartingCursor cursor = new RestartingCursor();
-            cursor.setIndex(filter.getIndex(), H2Fields.IS_REVERSE.isSet(own));
+            cursor.setIndex(filter.getIndex(), H2Queries.isReverse(filter));
             H2Fields.CURSOR.set(filter, cursor);
         }
     }

@@ -408,7 +408,8 @@ public final class Planner {
         return limits == null ? 0 : limits.offset();
     }
 
-    /** The share of its rows that a query reads if it returns them in the order in which it finds them.
+    /**
+     * The share of its rows that a query reads if it returns them in the order in which it finds them.
      *
      * @param isExact whether each row that it reads counts for the limit
      */

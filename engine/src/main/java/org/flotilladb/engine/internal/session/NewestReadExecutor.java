@@ -140,8 +140,9 @@ final class NewestReadExecutor {
                 return Outcome.refused(reasonOf(call.refusal(), call));
             }
             // A query without tables may have read the catalog of the mirror.
-            boolean fits =
-                    state.endNewest() ? state.newest().fitsCatalog(keepsMirror) : keepsMirror || isMirrorNewest();
+            boolean fits = state.endNewest()
+                    ? state.newest().fitsCatalog(keepsMirror)
+                    : keepsMirror || connection.mirror().catalogVersion().isNewestNow();
             return fits ? new Outcome<>(result, null) : Outcome.refused(RemoteReadReason.CATALOG_CHANGED);
         } catch (SQLException e) {
             boolean isCancelled = e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED && !call.exceedsRows();
@@ -174,10 +175,5 @@ final class NewestReadExecutor {
         return e != null && e.kind() == FailureKind.STALE_SCHEMA
                 ? RemoteReadReason.CATALOG_CHANGED
                 : RemoteReadReason.FAILED;
-    }
-
-    /** Returns whether a replica in this process shows that the mirror has the newest catalog. */
-    boolean isMirrorNewest() {
-        return connection.mirror().catalogVersion().isNewestNow();
     }
 }

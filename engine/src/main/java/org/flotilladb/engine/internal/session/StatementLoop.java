@@ -265,7 +265,7 @@ final class StatementLoop<T> {
 
     private Outcome<T> execute(Attempt attempt) throws SQLException {
         Known known = described();
-        if (onlyPrepares && runner.newest().isMirrorNewest()) {
+        if (onlyPrepares && connection.mirror().catalogVersion().isNewestNow()) {
             attempt.knowsCatalog = true;
             return Outcome.of(runner.prepare(description, work));
         }
