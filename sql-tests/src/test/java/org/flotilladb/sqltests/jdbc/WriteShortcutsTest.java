@@ -14,6 +14,7 @@ import java.sql.Savepoint;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.Shortcut;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -315,5 +316,48 @@ class WriteShortcutsTest {
             rows(other, "UPDATE t SET n = 2");
             assertEquals(before, rows(reader, query));
         }
+    }
+
+    /** Selects the row 7 in a new transaction, which has written its table before. */
+    private static void selectRow() throws SQLException {
+        database.assertSame(
+                "SET AUTOCOMMIT OFF", "UPDATE t SET n = 1 WHERE id = 1", "SELECT * FROM t WHERE id = 7 FOR UPDATE");
+    }
+
+    @Test
+    void writeOfASelectedRowUsesTheCatalogThatAnotherProcessHasJustChanged() throws SQLException {
+        rows(other, "CREATE TABLE child (p INT)");
+        selectRow();
+        long before = Shortcut.SELECTED_ROW.uses();
+        rows(other, "DROP TABLE child");
+        rows(database.flotilla, "UPDATE t SET n = 2 WHERE id = 7");
+        assertEquals(before, Shortcut.SELECTED_ROW.uses());
+        database.flotilla.commit();
+        assertEquals(List.of("2"), rows(other, "SELECT n FROM t WHERE id = 7"));
+    }
+
+    @Test
+    void deleteOfASelectedRowCascadesToAllItsChildren() throws SQLException {
+        database.assertSame(
+                "CREATE TABLE child (p INT REFERENCES t ON DELETE CASCADE)", "INSERT INTO child VALUES 7, 7, 8, 9");
+        selectRow();
+        database.assertSame(
+                "DELETE FROM t WHERE id = 9", "DELETE FROM t WHERE id = 7", "COMMIT", ALL, "SELECT * FROM child");
+    }
+
+    @Test
+    void selectedRowsBeyondTheirMemoryAreReadAgain() throws SQLException {
+        database.assertSame(
+                "ALTER TABLE t ADD text VARCHAR",
+                "UPDATE t SET text = REPEAT('x', 10000) || id",
+                "SET AUTOCOMMIT OFF",
+                "SELECT id FROM t FOR UPDATE");
+        long before = Shortcut.SELECTED_ROW.uses();
+        for (int id = 1; id <= 60; id++) {
+            database.assertSame("UPDATE t SET n = LENGTH(text) WHERE id = " + id);
+        }
+        long uses = Shortcut.SELECTED_ROW.uses() - before;
+        assertTrue(uses > 0 && uses <= 26, uses + " rows of 10 KB were kept");
+        database.assertSame("COMMIT", ALL);
     }
 }

@@ -130,4 +130,14 @@ class SelectedRowScenarioTest extends ReadScenario {
         assertTrue(outcome(worker.commit()) != null);
         assertEquals("rival", committed(KEY));
     }
+
+    @Test
+    void commitSucceedsAfterTheLeaderThatGrantedTheLockHasCrashed() {
+        select();
+        leaderOf(region(KEY)).node().crash();
+        append();
+        assertTrue(worker.confirmBySelectedRow(() -> true));
+        assertNull(outcome(worker.commit()));
+        assertEquals("0+", committed(KEY));
+    }
 }
