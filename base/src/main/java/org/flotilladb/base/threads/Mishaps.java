@@ -144,7 +144,12 @@ public final class Mishaps {
 
     /** Returns the Error that may have lost the response for which a thread has waited since this time, or null if it should wait on. */
     public static @Nullable Error lossSince(long beganNs) {
-        long waitedNs = System.nanoTime() - beganNs;
+        return lossSince(beganNs, beganNs);
+    }
+
+    /** The same for work with many responses, of which the last has come at {@code advancedNs}. */
+    public static @Nullable Error lossSince(long beganNs, long advancedNs) {
+        long waitedNs = System.nanoTime() - advancedNs;
         Error error = lastError;
         // The request has left before the wait has begun.
         long sentNs = beganNs - BEFORE_WAIT_NS;

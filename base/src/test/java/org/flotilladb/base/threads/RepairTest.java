@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -98,5 +99,14 @@ class RepairTest {
         assertThrows(OutOfMemoryError.class, () -> closed.add("" + Uninitialized.VALUE));
         Mishaps.note(assertThrows(NoClassDefFoundError.class, () -> closed.add("" + Uninitialized.VALUE)));
         assertTrue(Mishaps.needOfNewJvm().matches(".*Uninitialized.*restart the process."), Mishaps.needOfNewJvm());
+    }
+
+    @Test
+    void workThatAdvancesIsNotLostUntilItStalls() {
+        Error error = new OutOfMemoryError("of a test");
+        long beganNs = System.nanoTime() - TimeUnit.MINUTES.toNanos(10);
+        Mishaps.note(error);
+        assertNull(Mishaps.lossSince(beganNs, System.nanoTime()));
+        assertEquals(error, Mishaps.lossSince(beganNs, beganNs + TimeUnit.MINUTES.toNanos(9)));
     }
 }

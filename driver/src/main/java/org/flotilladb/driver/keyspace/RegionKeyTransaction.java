@@ -521,7 +521,7 @@ final class RegionKeyTransaction implements StatementTransaction {
         try {
             CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, Thread.currentThread());
             if (!outcome.isDone() && transaction.buffer().isLarge()) {
-                tellProgress(outcome);
+                awaitLarge(outcome);
             }
             return BlockingCalls.awaitOutcome(outcome);
         } catch (RuntimeException | Error e) {
@@ -532,11 +532,17 @@ final class RegionKeyTransaction implements StatementTransaction {
         }
     }
 
-    private void tellProgress(CompletableFuture<Void> outcome) {
+    /** Tells the progress. An Error elsewhere in the process does not end the wait while the commit advances. */
+    private void awaitLarge(CompletableFuture<Void> outcome) {
         CompletableFuture<Boolean> end = outcome.handle((done, failure) -> true);
         long beganNs = System.nanoTime();
+        long advancedNs = beganNs;
+        long steps = 0;
         while (true) {
-            Error loss = Mishaps.lossSince(beganNs);
+            long before = steps;
+            steps = transaction.commitSteps();
+            advancedNs = steps == before ? advancedNs : System.nanoTime();
+            Error loss = Mishaps.lossSince(beganNs, advancedNs);
             CompletableFuture<Boolean> step =
                     loss == null || end.isDone() ? end.copy() : CompletableFuture.failedFuture(loss);
             Workers.Task limit = Timers.after(PROGRESS_MS, () -> step.complete(false));
@@ -548,7 +554,6 @@ final class RegionKeyTransaction implements StatementTransaction {
                 Progress.tell(() -> "Committing: " + Math.max(0, commitPercent()) + " %");
             } catch (RuntimeException e) {
                 // A listener can end a statement, but not a commit.
-                return;
             }
         }
     }

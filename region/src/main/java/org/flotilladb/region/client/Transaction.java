@@ -238,6 +238,12 @@ public final class Transaction {
         return committer == null ? -1 : committer.percentDone();
     }
 
+    /** A number that changes with each part of a large commit that has its response. Any thread. */
+    public long commitSteps() {
+        TransactionCommitter committer = running;
+        return committer == null ? 0 : committer.sentKeys();
+    }
+
     /** The keys that an open transaction has locked. Any thread. */
     public synchronized List<byte[]> lockedKeys() {
         return ended ? List.of() : buffer.lockedKeys();

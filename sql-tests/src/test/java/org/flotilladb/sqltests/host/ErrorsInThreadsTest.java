@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -29,6 +30,7 @@ import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.base.threads.Parts;
 import org.flotilladb.base.threads.ThreadFaults;
 import org.flotilladb.base.threads.Workers;
+import org.flotilladb.engine.Progress;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,27 @@ class ErrorsInThreadsTest {
         try (faults) {
             faults.disarm();
             parts.close();
+        }
+    }
+
+    /** The commit takes longer than a wait for a single response may after an Error. */
+    @Test
+    @Tag("slow")
+    void largeCommitThatAdvancesOutlastsAnErrorElsewhere() throws SQLException {
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        Progress.listen(text -> {
+            if (text.startsWith("Committing") && !hasFailed.getAndSet(true)) {
+                Mishaps.note(new OutOfMemoryError("of a test"));
+                throw new IllegalStateException("nor can a listener end a commit");
+            }
+        });
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve("large"));
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE t (id INT PRIMARY KEY, code INT UNIQUE)");
+            assertEquals(600_000, statement.executeUpdate("INSERT INTO t SELECT x, -x FROM SYSTEM_RANGE(1, 600000)"));
+            assertTrue(hasFailed.get());
+        } finally {
+            Progress.listen(null);
         }
     }
 

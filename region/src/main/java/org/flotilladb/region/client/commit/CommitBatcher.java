@@ -198,6 +198,10 @@ final class CommitBatcher {
         return whole != null ? -1 : (int) Math.min(99, 100 * sentKeys.get() / (2L * buffer.size()));
     }
 
+    long sentKeys() {
+        return sentKeys.get();
+    }
+
     /** The thread of a response may run the loop of a Store, which must not wait for the next part to come from the disk. */
     private CompletableFuture<Void> afterPart(CompletableFuture<Void> sent, int keys) {
         Executor reader = buffer.isSpilled() ? client.environment().fileThreads()::execute : Runnable::run;

@@ -107,6 +107,10 @@ public final class TransactionCommitter {
         return batcher.percentDone();
     }
 
+    public long sentKeys() {
+        return batcher.sentKeys();
+    }
+
     private void committedAsync(long commitTs) {
         committedTs = commitTs;
         counters.countAsync();
