@@ -37,20 +37,14 @@ public interface HandshakePolicy {
         return true;
     }
 
-    /** Whether the rejection by {@link #rejectionReason} is permanent, so that the other side must not try again. */
-    default boolean isPermanent(Handshake remote) {
-        return false;
-    }
+    /** Adds to a rejection by {@link #rejectionReason} what the other side must do, such as not to try again. */
+    default void addConsequences(Handshake remote, Handshake.Builder rejection) {}
 
     /** Both sides have accepted the handshake. */
     default void welcomed(Handshake remote) {}
 
-    /**
-     * The other side has rejected this one.
-     *
-     * @param permanent whether another attempt cannot succeed, for example because this Store has left the cluster
-     */
-    default void rejectedBy(String address, String errorMessage, boolean permanent) {}
+    /** The other side has rejected this one. */
+    default void rejectedBy(String address, Handshake rejection) {}
 
     /** For requests to nodes of any cluster. It rejects only other protocol versions. Clients use {@link ClientHandshake}. */
     HandshakePolicy CLIENT = new HandshakePolicy() {};

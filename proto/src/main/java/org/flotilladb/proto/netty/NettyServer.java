@@ -429,7 +429,9 @@ public final class NettyServer implements AutoCloseable {
                             context.channel().remoteAddress(),
                             refused);
                 }
-                reject(context, own.toBuilder().setRefused(refused).setRefusedForGood(policy.isPermanent(handshake)));
+                Handshake.Builder rejection = own.toBuilder().setRefused(refused);
+                policy.addConsequences(handshake, rejection);
+                reject(context, rejection);
             } else if (login.isRequired()) {
                 login.next(context, handshake, outcome -> continueLogin(context, outcome));
             } else {

@@ -98,7 +98,7 @@ final class ResponseReader extends FrameCodec.FrameReader {
         }
         String refused = remote.getRefused();
         if (!refused.isEmpty()) {
-            policy.rejectedBy(address, refused, remote.getRefusedForGood());
+            policy.rejectedBy(address, remote);
             refuse(context, "The node at " + address + " rejects this one: " + refused + ".");
             return;
         }

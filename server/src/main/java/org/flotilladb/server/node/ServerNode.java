@@ -179,12 +179,16 @@ public final class ServerNode implements AutoCloseable {
     private void rejected(String message, Consumer<String> fatal) {
         // The other nodes reject a Store that has left as planned.
         if (services == null || !services.departure.hasBegun()) {
-            fatal.accept(message);
+            boolean startsOver = membership.startsOver() && policy.isRemoved();
+            fatal.accept(message
+                    + (startsOver
+                            ? " This node is ephemeral: it empties its directory now, and joins at its next start."
+                            : ""));
         }
     }
 
     private void clearIfLeft() {
-        if (store != null && membership.startsOver() && store.hasLeft()) {
+        if (store != null && membership.startsOver() && (store.hasLeft() || policy.isRemoved())) {
             directory.clear();
         }
     }

@@ -176,7 +176,14 @@ class ChangingNodesTest {
         assertEquals("42", run(again, "SELECT n FROM t"));
         assertEquals(List.of(), failures);
 
+        // A slow start gets no answer to its question in time, and learns only from a rejection that it was replaced.
         again.close();
+        await(() -> run(stays, stores).equals("2"));
+        ServerNode rejected = start(options.apply(1).withPeers(List.of()).withJoin(ReservedPorts.addresses(1)));
+        await(() -> !failures.isEmpty());
+        rejected.close();
+        assertFalse(Files.exists(folder.resolve("n1/FLOTILLA")), failures::toString);
+
         fourth.close();
         await(() -> get(http, "/ready").equals("503 not ready: this node reaches no majority of the nodes"));
         assertEquals("200 live", get(http, "/live"));

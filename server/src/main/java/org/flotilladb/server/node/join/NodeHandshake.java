@@ -40,6 +40,7 @@ public final class NodeHandshake implements HandshakePolicy {
     private volatile Store store;
     private volatile KnownCluster cluster;
     private volatile boolean rejected;
+    private volatile boolean isRemoved;
 
     /**
      * @param peers the nodes that this one starts with; its own address is at {@code nodeId - 1}, or first where that
@@ -271,8 +272,11 @@ public final class NodeHandshake implements HandshakePolicy {
 
     /** An empty directory that a cluster rejects stays rejected. Two nodes without a cluster cannot tell which one is wrong. */
     @Override
-    public boolean isPermanent(Handshake remote) {
-        return hasLeft(remote) || isLost(remote) || (remote.getStoreId() == 0 && directory.storeId() != 0);
+    public void addConsequences(Handshake remote, Handshake.Builder rejection) {
+        boolean hasLeft = hasLeft(remote);
+        rejection.setStoreRemoved(hasLeft);
+        rejection.setRefusedForGood(
+                hasLeft || isLost(remote) || (remote.getStoreId() == 0 && directory.storeId() != 0));
     }
 
     /** Whether the Store was lost with a majority of the cluster, and an administrator has recovered the others. */
@@ -294,10 +298,18 @@ public final class NodeHandshake implements HandshakePolicy {
         return rejected;
     }
 
+    /** Whether a node of this cluster has rejected this one because the cluster has removed its Store. */
+    public boolean isRemoved() {
+        return isRemoved;
+    }
+
     @Override
-    public void rejectedBy(String address, String message, boolean permanent) {
-        String whole = "The node at " + address + " rejects this one: " + message + ".";
-        if (permanent) {
+    public void rejectedBy(String address, Handshake rejection) {
+        String whole = "The node at " + address + " rejects this one: " + rejection.getRefused() + ".";
+        if (rejection.getStoreRemoved() && rejection.getClusterId() == directory.clusterId()) {
+            isRemoved = true;
+        }
+        if (rejection.getRefusedForGood()) {
             rejected = true;
             fatal.accept(whole);
         } else if (rejections.add(whole)) {
