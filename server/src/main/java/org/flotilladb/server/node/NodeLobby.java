@@ -106,15 +106,14 @@ final class NodeLobby implements AutoCloseable {
      * Makes the empty data store that of a Store: of a founder of a new cluster, or of a Store that has joined one.
      *
      * @param request the address, the labels and the durable token of this node
-     * @param check receives the members of a cluster before this node joins it, and may throw
+     * @param placesOfCopies see {@link ClusterJoin#ask}
      */
-    KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler, Consumer<List<String>> check) {
+    KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler, List<String> placesOfCopies) {
         while (true) {
             ClusterDiscovery.Found found = search(request);
             if (found.storeId() != 0) {
                 return ClusterRecord.found(data, found.init(), found.storeId());
             }
-            check.accept(found.members());
             JoinRequest join = request.toBuilder()
                     .setClusterId(found.init().getClusterId())
                     .setDiscovered(found.clusterVersion() >= ClusterVersion.DISCOVERY)
@@ -129,6 +128,7 @@ final class NodeLobby implements AutoCloseable {
                                 scheduler,
                                 settings.toString(),
                                 found.members(),
+                                placesOfCopies,
                                 join,
                                 limitMs,
                                 message -> {}));

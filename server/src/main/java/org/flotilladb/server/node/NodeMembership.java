@@ -104,7 +104,7 @@ final class NodeMembership {
         if (directory.storeId() != 0) {
             ClusterRecord.follow(data, directory.clusterId());
         } else if (ClusterRecord.read(data) == null && lobby != null) {
-            StoreIdentity.keep(directory, lobby.enter(data, joinRequest().build(), scheduler, this::rejectOriginal));
+            StoreIdentity.keep(directory, lobby.enter(data, joinRequest().build(), scheduler, placesOfCopies()));
         } else if (ClusterRecord.read(data) == null) {
             join(scheduler, data);
         }
@@ -132,7 +132,9 @@ final class NodeMembership {
         boolean isNewCopy = CopyIdentity.isNewCopy(directory, options.restores());
         List<String> named = seeds(options.advertise(), isNewCopy ? namedNodes() : List.of());
         if (isNewCopy && directory.copies().isEmpty() && CopyIdentity.namesMember(ClusterRecord.read(data), named)) {
-            rejectOriginal(named.subList(1, named.size()));
+            try (NettyTransport transport = connectAsClient()) {
+                CopyIdentity.rejectOriginal(transport, named.subList(1, named.size()), placesOfCopies());
+            }
         }
         if (CopyIdentity.atStart(directory, options.restores(), ClusterRecord.read(data), named)) {
             notice.accept(
@@ -141,10 +143,8 @@ final class NodeMembership {
         }
     }
 
-    private void rejectOriginal(List<String> nodes) {
-        try (NettyTransport transport = connectAsClient()) {
-            CopyIdentity.rejectOriginal(transport, nodes, options.restores());
-        }
+    private List<String> placesOfCopies() {
+        return CopyIdentity.placesOfCopies(options.restores());
     }
 
     private NettyTransport connectAsClient() {
@@ -238,7 +238,6 @@ final class NodeMembership {
             if (!isNew && !ClusterJoin.findsCluster(transport, others)) {
                 return;
             }
-            rejectOriginal(others);
             JoinRequest request = isNew
                     ? joinRequest().build()
                     : joinRequest()
@@ -248,8 +247,8 @@ final class NodeMembership {
             String option = (options.join().isEmpty() ? "--peers " : "--join ")
                     + String.join(",", others)
                     + (isNew && options.join().isEmpty() ? ", which lacks this node's " + own + "," : "");
-            JoinResponse joined =
-                    ClusterJoin.ask(transport, scheduler, option, others, request, options.joinTimeoutMs(), notice);
+            JoinResponse joined = ClusterJoin.ask(
+                    transport, scheduler, option, others, placesOfCopies(), request, options.joinTimeoutMs(), notice);
             if (isNew && options.role() == StoreRole.WITNESS && joined.getClusterVersion() < ClusterVersion.WITNESSES) {
                 throw new NodeStartException("The cluster does not know witnesses yet: upgrade all its nodes first.");
             }

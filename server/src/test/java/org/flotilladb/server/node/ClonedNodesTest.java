@@ -18,9 +18,11 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import org.flotilladb.base.ReservedPorts;
@@ -219,6 +221,25 @@ class ClonedNodesTest {
         start(discovering("n2", three.get(2), three));
         assertEquals("3", run(three, "SELECT COUNT(*) FROM FLOTILLA.STORES"));
         assertEquals(List.of(), List.copyOf(fatal));
+    }
+
+    @Test
+    void copyDoesNotJoinOriginalThatAnswersLate() throws Exception {
+        cloneProduction();
+        NodeOptions copy =
+                with(RestoreSource.Mode.COPY, node("empty", staging.get(0)).withJoin(three));
+        BlockingQueue<String> notices = new LinkedBlockingQueue<>();
+        FutureTask<ServerNode> starting =
+                new FutureTask<>(() -> nodes.put(copy.advertise(), ServerNode.start(copy, fatal::add, notices::add)));
+        new Thread(starting).start();
+        String notice = notices.take();
+        assertTrue(notice.contains("waits for the cluster"), notice);
+
+        startProduction();
+
+        String why = assertThrows(ExecutionException.class, starting::get).getMessage();
+        assertTrue(why.contains("belongs to the original"), why);
+        assertEquals("3", run(three, "SELECT COUNT(*) FROM FLOTILLA.STORES"));
     }
 
     @Test

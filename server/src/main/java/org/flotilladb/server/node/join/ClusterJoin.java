@@ -14,6 +14,8 @@ import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.ListStoresRequest;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.MessageTransport.Reply;
+import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
@@ -28,6 +30,7 @@ import org.flotilladb.region.runtime.Scheduler;
 public final class ClusterJoin implements MessageTransport.ResponseHandler {
     private static final long REQUEST_TIMEOUT_MS = 5000;
     private static final int MAX_HOPS = 3;
+    private static final int SEARCH_ATTEMPTS = 3;
     private static final long PAUSE_NS = 200_000_000L;
     private static final long FIRST_NOTICE_MS = 3000;
     private static final long NOTICE_EVERY_MS = 10_000;
@@ -35,6 +38,7 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
     private final MessageTransport transport;
     private final Scheduler scheduler;
     private final List<String> seeds;
+    private final List<String> placesOfCopies;
     private final Envelope request;
     /** The option with the nodes, for messages. */
     private final String option;
@@ -56,10 +60,16 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
     }
 
     private ClusterJoin(
-            MessageTransport transport, Scheduler scheduler, String option, List<String> seeds, JoinRequest join) {
+            MessageTransport transport,
+            Scheduler scheduler,
+            String option,
+            List<String> seeds,
+            List<String> placesOfCopies,
+            JoinRequest join) {
         this.transport = transport;
         this.scheduler = scheduler;
         this.seeds = seeds;
+        this.placesOfCopies = placesOfCopies;
         this.option = option;
         request = Envelope.newBuilder()
                 .setPlacementRequest(PlacementRequest.newBuilder()
@@ -67,15 +77,26 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
                 .build();
     }
 
-    /** Whether one of these nodes belongs to a cluster. Takes 2 seconds at most. */
+    /**
+     * Whether one of these nodes belongs to a cluster. Takes 6 seconds at most. Silent nodes are asked again, because a
+     * busy JVM can spend the time of the first request on loading classes.
+     */
     public static boolean findsCluster(MessageTransport transport, List<String> nodes) {
-        return NodeQuery.askAll(
-                        transport,
-                        nodes,
-                        NodeQuery.CLUSTER_INFO,
-                        response ->
-                                response.getPlacementResponse().getClusterInfo().hasInit())
-                .containsValue(true);
+        for (int attempt = 0; attempt < SEARCH_ATTEMPTS; attempt++) {
+            Collection<Reply> replies =
+                    NodeQuery.replies(transport, nodes, NodeQuery.CLUSTER_INFO).values();
+            if (replies.stream()
+                    .anyMatch(reply -> reply.response()
+                            .getPlacementResponse()
+                            .getClusterInfo()
+                            .hasInit())) {
+                return true;
+            }
+            if (replies.stream().noneMatch(NodeQuery::isLate)) {
+                break;
+            }
+        }
+        return false;
     }
 
     /** Whether the cluster of these nodes confirms that it has removed a Store. Takes a few seconds at most. */
@@ -110,6 +131,7 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
      * Repeats the request until the cluster has responded or the time limit is reached.
      *
      * @param option the option with the nodes, for messages
+     * @param placesOfCopies a cluster that writes backups to one of these is the original, and is not joined
      * @param join the request with the token on disk; the cluster gives the same Store for the same token
      * @param notice receives a message every few seconds while no node has accepted this one
      * @throws NodeStartException with a message for the user
@@ -119,10 +141,12 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
             Scheduler scheduler,
             String option,
             List<String> seeds,
+            List<String> placesOfCopies,
             JoinRequest join,
             long limitMs,
             Consumer<String> notice) {
-        ClusterJoin joining = new ClusterJoin(transport, scheduler, option, seeds, join);
+        CopyIdentity.rejectOriginal(transport, seeds, placesOfCopies);
+        ClusterJoin joining = new ClusterJoin(transport, scheduler, option, seeds, placesOfCopies, join);
         joining.send(seeds.get(0));
         joining.scheduleNotice(notice, FIRST_NOTICE_MS, limitMs);
         try {
@@ -156,7 +180,27 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
 
     private synchronized void send(String address) {
         asked = address;
-        transport.request(address, request, REQUEST_TIMEOUT_MS, this);
+        if (placesOfCopies.isEmpty()) {
+            transport.request(address, request, REQUEST_TIMEOUT_MS, this);
+        } else {
+            transport.request(
+                    address,
+                    MessageTransport.STATUS_REQUEST,
+                    REQUEST_TIMEOUT_MS,
+                    response -> sendUnlessOriginal(address, response.getStatusResponse()),
+                    this::onFailure);
+        }
+    }
+
+    /** A node that was silent at first may belong to the original, so each node is checked before it gets the request. */
+    private void sendUnlessOriginal(String address, NodeStatusResponse status) {
+        if (CopyIdentity.isOriginal(status, placesOfCopies)) {
+            result.completeExceptionally(CopyIdentity.originalError(address));
+        } else if (status.getStoreId() == 0) {
+            retry("the node is still starting", "");
+        } else {
+            transport.request(address, request, REQUEST_TIMEOUT_MS, this);
+        }
     }
 
     @Override

@@ -119,7 +119,7 @@ public final class CopyCheck {
         NodeQuery.replies(transport, ofOtherProcesses(addressesOfStore), MessageTransport.STATUS_REQUEST)
                 .forEach((address, reply) -> {
                     rejectTwin(address, reply);
-                    if (reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.TIMED_OUT) {
+                    if (NodeQuery.isLate(reply)) {
                         late.add(address);
                     }
                 });

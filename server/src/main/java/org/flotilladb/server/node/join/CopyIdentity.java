@@ -10,6 +10,7 @@ import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.store.common.ClusterRecord;
 
@@ -57,29 +58,40 @@ public final class CopyIdentity {
         return !Collections.disjoint(members, named);
     }
 
-    /**
-     * For a node that has no identity of a copy, before it joins other nodes. A node of the original names the place among those to which it
-     * writes. Takes 2 seconds at most.
-     *
-     * @throws NodeStartException if these nodes run the original of a copy
-     */
-    public static void rejectOriginal(
-            MessageTransport transport, Collection<String> nodes, Map<String, RestoreSource> restores) {
-        List<String> places = restores.values().stream()
+    /** The places from which this node makes copies. */
+    public static List<String> placesOfCopies(Map<String, RestoreSource> restores) {
+        return restores.values().stream()
                 .filter(source -> source.mode() == RestoreSource.Mode.COPY)
                 .map(RestoreSource::location)
                 .toList();
+    }
+
+    /**
+     * For a node that has no identity of a copy, before it joins other nodes. Takes 2 seconds at most.
+     *
+     * @param places see {@link #placesOfCopies}
+     * @throws NodeStartException if one of the nodes that answer runs the original of a copy
+     */
+    public static void rejectOriginal(MessageTransport transport, Collection<String> nodes, List<String> places) {
         if (places.isEmpty()) {
             return;
         }
         NodeQuery.askAll(transport, nodes, MessageTransport.STATUS_REQUEST, Envelope::getStatusResponse)
                 .forEach((address, status) -> {
-                    if (!Collections.disjoint(status.getBackupPlacesList(), places)) {
-                        throw new NodeStartException(
-                                "This node is started as a copy, but the node at " + address
-                                        + " belongs to the original, which it must not join: give the copy its own --discover or --peers.");
+                    if (isOriginal(status, places)) {
+                        throw originalError(address);
                     }
                 });
+    }
+
+    /** A node of the original names the place of the copy among those to which it writes. */
+    static boolean isOriginal(NodeStatusResponse status, List<String> places) {
+        return !Collections.disjoint(status.getBackupPlacesList(), places);
+    }
+
+    static NodeStartException originalError(String address) {
+        return new NodeStartException("This node is started as a copy, but the node at " + address
+                + " belongs to the original, which it must not join: give the copy its own --discover or --peers.");
     }
 
     /** Notes a further database of a running node, so that a later start with its URL does not take the directory for a clone. */

@@ -38,6 +38,10 @@ final class NodeQuery {
         return await(send(transport, addresses, request));
     }
 
+    static boolean isLate(Reply reply) {
+        return reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.TIMED_OUT;
+    }
+
     static Map<String, CompletableFuture<Reply>> send(
             MessageTransport transport, Collection<String> addresses, Envelope request) {
         Map<String, CompletableFuture<Reply>> asked = new TreeMap<>();
