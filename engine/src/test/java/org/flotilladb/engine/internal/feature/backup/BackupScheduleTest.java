@@ -43,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Scheduled backups on clocks that the test moves, and the restore of a new database. */
@@ -242,6 +244,7 @@ class BackupScheduleTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "users have no numbers")
     void backupOfRootGetsTheOwnerOfThePlace() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root may give a file away");
         process().poll();
