@@ -273,10 +273,7 @@ final class ComparedRun implements AutoCloseable {
 
     private void maybeUseSavepoint() throws SQLException {
         if (!ours.getAutoCommit() && random.nextInt(5) == 0) {
-            same(
-                    hasSavepoint && random.nextInt(4) > 0 && !(hasTemporary && hasSnapshots)
-                            ? "ROLLBACK TO SAVEPOINT p"
-                            : "SAVEPOINT p");
+            same(hasSavepoint && random.nextInt(4) > 0 ? "ROLLBACK TO SAVEPOINT p" : "SAVEPOINT p");
             hasSavepoint = true;
             keepsCatalog = true;
         }

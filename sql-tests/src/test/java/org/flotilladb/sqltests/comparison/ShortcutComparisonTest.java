@@ -58,7 +58,7 @@ class ShortcutComparisonTest {
         }
     }
 
-    /** Temporary tables are H2's own. When H2 has mended this, a run with both may roll back to its savepoints. */
+    /** When H2 has mended this and the next fault, local temporary tables can have the isolation of their session. */
     @Test
     void h2SnapshotKeepsRowsAfterARollbackToASavepoint() throws SQLException {
         try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
@@ -70,6 +70,18 @@ class ShortcutComparisonTest {
                 ComparedRun.execute(h2, sql);
             }
             assertEquals(List.of("5"), ComparedRun.execute(h2, "SELECT id FROM own"));
+        }
+    }
+
+    @Test
+    void h2SnapshotKeepsDeletedRowsInDescendingOrder() throws SQLException {
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            ComparedRun.execute(h2, "CREATE LOCAL TEMPORARY TABLE own (id INT PRIMARY KEY) AS VALUES 1, 2");
+            h2.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            h2.setAutoCommit(false);
+            ComparedRun.execute(h2, "SELECT * FROM own");
+            ComparedRun.execute(h2, "DELETE FROM own WHERE id = 1");
+            assertEquals(List.of("2", "1"), ComparedRun.execute(h2, "SELECT id FROM own ORDER BY id DESC"));
         }
     }
 

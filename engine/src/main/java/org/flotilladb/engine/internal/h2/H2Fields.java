@@ -25,6 +25,7 @@ enum H2Fields {
     RESULT_CONNECTION("conn", "jdbc.JdbcResultSet"),
     TRANSACTION_TIME("currentTimestamp", "engine.SessionLocal"),
     ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd", "engine.SessionLocal"),
+    TRANSACTION_ISOLATION("isolationLevel", "mvstore.tx.Transaction"),
     SEARCH_PATH("schemaSearchPath", "engine.SessionLocal"),
     STATEMENT_DATA_ID("statementModificationDataId", "engine.SessionLocal"),
     SNAPSHOT_DATA_ID("snapshotDataModificationId", "engine.SessionLocal"),

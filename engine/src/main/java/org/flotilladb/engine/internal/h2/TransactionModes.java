@@ -4,6 +4,7 @@ import java.lang.invoke.VarHandle;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionMode.Isolation;
+import org.h2.engine.IsolationLevel;
 import org.h2.engine.SessionLocal;
 
 /**
@@ -33,6 +34,24 @@ public final class TransactionModes {
             case REPEATABLE_READ, SNAPSHOT -> Isolation.SNAPSHOT;
             case SERIALIZABLE -> Isolation.SERIALIZABLE;
         };
+    }
+
+    /**
+     * Keeps H2 from taking snapshots of local temporary tables. No other session changes them, and H2's snapshots show
+     * rows that the transaction has removed. The level of H2's transaction concerns only H2's own tables.
+     *
+     * @param sharesTables whether global temporary tables may exist, which need their snapshots
+     */
+    public static void beforeStatement(SessionLocal session, boolean sharesTables) {
+        if (readsCommitted(session)) {
+            return;
+        }
+        IsolationLevel level = sharesTables || session.getLocalTempTables().isEmpty()
+                ? session.getIsolationLevel()
+                : IsolationLevel.READ_COMMITTED;
+        if (session.getTransaction().getIsolationLevel() != level) {
+            H2Fields.TRANSACTION_ISOLATION.set(session.getTransaction(), level);
+        }
     }
 
     /** For a transaction that changes the catalog. It must read the newest versions. */

@@ -33,6 +33,11 @@ public final class GlobalTemporaryTables {
         hasCreated = true;
     }
 
+    /** Returns whether this mirror has ever had such a table. */
+    public boolean mayExist() {
+        return hasCreated;
+    }
+
     /** Returns whether such tables exist. */
     boolean hasTables() {
         return hasCreated && !TemporaryTableCopier.global(mirror.database()).isEmpty();

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SessionValues;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
@@ -134,10 +135,11 @@ final class StatementRunner {
 
     private <T> T withTemporaries(String sql, Known known, SqlWork<T> work) throws SQLException {
         StatementDescription statement = known.description();
+        GlobalTemporaryTables temporaries = connection.mirror().temporaries();
+        TransactionModes.beforeStatement(connection.session(), temporaries.mayExist());
         if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
             return withSequences(sql, known, work);
         }
-        GlobalTemporaryTables temporaries = connection.mirror().temporaries();
         boolean reads = statement.kind() == Kind.QUERY && !statement.has(Trait.WRITES_IN_QUERY);
         connection.setUsesTemporaries(true);
         temporaries.acquire();

@@ -68,6 +68,38 @@ public class TemporaryTableTest {
         check(there, "SELECT COUNT(*) FROM T", "5");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
+    void localTableShowsItsOwnChangesAboveReadCommitted(int level) throws SQLException {
+        run(here, "CREATE LOCAL TEMPORARY TABLE X(ID INT PRIMARY KEY) AS VALUES 1, 2, 3");
+        here.setTransactionIsolation(level);
+        here.setAutoCommit(false);
+
+        run(here, "SAVEPOINT P", "INSERT INTO X VALUES 4");
+        check(here, "SELECT ID FROM X ORDER BY ID", "1;2;3;4");
+        run(here, "ROLLBACK TO SAVEPOINT P", "DELETE FROM X WHERE ID = 1");
+
+        check(here, "SELECT ID FROM X ORDER BY ID", "2;3");
+        check(here, "SELECT ID FROM X ORDER BY ID DESC", "3;2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TABLE", "GLOBAL TEMPORARY TABLE"})
+    void sharedTableKeepsItsSnapshotBesideLocalTable(String kind) throws SQLException {
+        run(here, "CREATE " + kind + " G(ID INT PRIMARY KEY)", "CREATE LOCAL TEMPORARY TABLE X(ID INT)");
+        SqlSession other = fixture.session(process);
+        here.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+        here.setAutoCommit(false);
+        check(here, "SELECT COUNT(ID) FROM G", "0");
+        run(here, "INSERT INTO X VALUES 1");
+
+        run(other, "INSERT INTO G VALUES 1");
+
+        check(here, "SELECT COUNT(ID) FROM G", "0");
+        run(here, "COMMIT");
+        check(here, "SELECT COUNT(ID) FROM G", "1");
+    }
+
     /** H2 caches some values of a sequence, and its own tables use them without the engine. */
     @Test
     void temporaryTableRowsGetUniqueSequenceValues() throws SQLException {
