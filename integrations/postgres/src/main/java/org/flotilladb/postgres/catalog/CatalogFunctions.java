@@ -23,6 +23,8 @@ public final class CatalogFunctions {
             Map.entry("pg_get_constraintdef", "constraintDefinition"),
             Map.entry("pg_get_userbyid", "owner"),
             Map.entry("pg_table_is_visible", "isVisible"),
+            Map.entry("pg_type_is_visible", "isType"),
+            Map.entry("pg_is_other_temp_schema", "isTemporarySchema"),
             Map.entry("pg_partition_ancestors", "ancestors"),
             Map.entry("current_schemas", "schemas"),
             Map.entry("port_class_name", "className"),
@@ -70,6 +72,16 @@ public final class CatalogFunctions {
 
     public static boolean isVisible(Connection catalog, long oid) throws SQLException {
         return value(catalog, "SELECT 1" + CLASSES + "c.oid = ? AND n.nspname IN (TABLE port_path)", oid) != null;
+    }
+
+    /** All types are in pg_catalog, which is on each search path. */
+    public static boolean isType(long oid) {
+        return WireType.withOid(oid) != null;
+    }
+
+    /** Temporary tables have no schemas of their own. */
+    public static boolean isTemporarySchema(long oid) {
+        return false;
     }
 
     public static String[] schemas(Connection catalog, boolean withImplicit) throws SQLException {

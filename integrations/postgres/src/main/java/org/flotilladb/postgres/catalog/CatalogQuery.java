@@ -86,6 +86,7 @@ public final class CatalogQuery {
             "CURRENT_SETTING",
             "VERSION");
 
+    private static final Set<String> OPERATORS = Set.of("~", "=", "<>", "<", "<=", ">", ">=");
     private static final Set<String> CLAUSES = Set.of("SELECT", "FROM", "WHERE", "GROUP", "ORDER", "HAVING");
     private static final Map<String, String> TYPES =
             Map.of("oid", "BIGINT", "name", "VARCHAR", "char", "VARCHAR", "regproc", "VARCHAR");
@@ -216,11 +217,11 @@ public final class CatalogQuery {
         } else if (isStandardView(i)) {
             out.add(TokenList.name("port_" + name(i + 2)));
             return i + 3;
-        } else if (in.is(i, "OPERATOR", "(", "pg_catalog", ".") && in.is(i + 4, "~", ")")) {
+        } else if (in.is(i, "OPERATOR", "(", "pg_catalog", ".") && in.isIn(i + 4, OPERATORS) && in.is(i + 5, ")")) {
             out.add(in.at(i + 4));
             return i + 6;
         } else if (in.is(i - 2, "LEFT", "JOIN", "(", "select", "ns", ".", "oid", "as", "nspoid")) {
-            // pgjdbc ranks the schemas of types with the same name, and the port has no such types.
+            // pgjdbc 42.7.13 ranks the schemas of types with the same name, and the port has no such types.
             out.add(TokenList.name("port_ranks"));
             return in.next(i);
         } else if (in.is(i, "COLLATE", "pg_catalog", ".", "default")) {
