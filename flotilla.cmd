@@ -17,17 +17,17 @@ set "flotilla_home=%JAVA_HOME:"=%"
 if exist "%flotilla_home%\bin\java.exe" set "flotilla_java=%flotilla_home%\bin\java.exe"
 
 :check_java
-rem Java 24 warns without this option, and a Java before 17 rejects it.
-set "flotilla_options=--enable-native-access=ALL-UNNAMED -Dfile.encoding=UTF-8"
-"%flotilla_java%" %flotilla_options% --version >nul 2>&1
+rem A Java before 25 rejects the option of this call.
+"%flotilla_java%" -XX:-UseCompactObjectHeaders --version >nul 2>&1
 if not "%errorlevel%"=="0" goto no_java
 
+set "flotilla_options=--enable-native-access=ALL-UNNAMED"
 if "%~1"=="simulate" set "flotilla_options=%flotilla_options% -ea:org.flotilladb..."
 "%flotilla_java%" %flotilla_options% %FLOTILLA_JAVA_OPTS% -cp "%flotilla_jars%" org.flotilladb.server.cli.Main %*
 exit /b %errorlevel%
 
 :no_java
-echo flotilla: "%flotilla_java%" is missing or too old; Flotilla needs Java 17 or newer: install it, and set JAVA_HOME to it 1>&2
+echo flotilla: "%flotilla_java%" is missing or too old; Flotilla needs Java 25 or newer: install it, and set JAVA_HOME to it 1>&2
 exit /b 1
 
 :not_built

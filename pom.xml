@@ -46,7 +46,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -58,7 +58,7 @@
     <test.fastTimers>true</test.fastTimers>
 
     <h2.version>2.6.260</h2.version>
-    <rocksdb.version>10.10.1.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <protobuf.version>4.37.1</protobuf.version>
     <netty.version>4.2.22.Final</netty.version>
     <hikari.version>7.1.0</hikari.version>
@@ -67,31 +67,33 @@
     <jimfs.version>1.3.2</jimfs.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.7.1</jline.version>
-    <fastcsv.version>4.4.0</fastcsv.version>
-    <woodstox.version>7.3.0</woodstox.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
+    <woodstox.version>7.4.0</woodstox.version>
     <jackson.version>2.23.1</jackson.version>
     <uplot.version>1.6.30</uplot.version>
+    <!-- The number 6.65.7 is an older release of this series. CodeMirror 6 needs a bundler. -->
     <codemirror.version>5.65.20</codemirror.version>
     <selenium.version>4.55.0</selenium.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <pgjdbc.version>42.7.13</pgjdbc.version>
-    <derby.version>10.16.1.1</derby.version>
+    <pgjdbc.version>42.7.15</pgjdbc.version>
+    <derby.version>10.17.1.0</derby.version>
     <junit.version>6.1.3</junit.version>
     <archunit.version>1.5.1</archunit.version>
     <icu4j.version>79.1</icu4j.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <flyway.version>13.15.0</flyway.version>
+    <!-- Version 5 is not open source. The tests of the frameworks run with it. -->
     <liquibase.version>4.33.0</liquibase.version>
     <hibernate.version>7.4.18.Final</hibernate.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <!-- That of this Spring Boot. -->
     <spring.version>7.1.1</spring.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <smallrye-config.version>4.2.2</smallrye-config.version>
+    <smallrye-config.version>4.3.1</smallrye-config.version>
     <asm.version>9.11.1</asm.version>
     <jmh.version>1.37</jmh.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <palantir.version>2.103.0</palantir.version>
@@ -105,7 +107,7 @@
     <test.simulatorCompilerLevel>1</test.simulatorCompilerLevel>
     <!-- To verify the classes that javac has just written takes a quarter of the start of a JVM. -->
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
-    <test.argLine>${test.verification} -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
+    <test.argLine>${test.verification} --enable-native-access=ALL-UNNAMED -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- -Dtest.processors=8 tests the code for larger machines: the JVMs of tests and their children see that many processors. -->
     <test.processors />
     <test.processorOption />
@@ -187,13 +189,13 @@
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration><archive><manifestEntries><Automatic-Module-Name>${module.name}</Automatic-Module-Name></manifestEntries></archive></configuration>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
           <executions>
             <execution>
               <!-- Tests start other processes with older versions of H2, which cannot share a class path. -->
@@ -212,7 +214,7 @@
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.6.3</version>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
           <executions>
             <execution>
               <!-- Each dependency of these modules reaches the applications, so a module that uses this plugin lists all of them. -->
@@ -228,8 +230,8 @@
             </execution>
           </executions>
         </plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.7.3</version>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.10.2</version>
           <!-- A published pom has no parent, no properties and no dependencies of tests. -->
           <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
           <configuration>
@@ -255,7 +257,23 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
+          <execution><id>dependencies</id><phase>none</phase></execution>
+          <execution>
+            <id>tools</id><goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>25</version><message>Flotilla needs a JDK 25 or newer: set JAVA_HOME to one.</message></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version><message>Flotilla needs Maven 3.10 or newer: use ./mvnw, which fetches it.</message></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -264,7 +282,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration>
           <argLine>${test.argLine} ${test.processorOption}</argLine>
           <forkCount>${test.forks}</forkCount>
@@ -290,7 +308,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
         <configuration>
           <java>
             <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include></includes>
@@ -351,7 +369,7 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.4.0</version>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.5.0</version>
             <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>

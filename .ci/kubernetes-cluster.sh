@@ -31,7 +31,9 @@ is_stale() { # image, sources
 build_images() {
   local base product=("$cache/java.tar" pom.xml {.,integrations,packaging}/*/{src/main,pom.xml})
   if [ ! -e "$cache/java.tar" ]; then
-    debootstrap --variant=minbase --include=openjdk-17-jre-headless bookworm "$work/root"
+    debootstrap --variant=minbase bookworm "$work/root"
+    cp -rL "$(dirname "$(dirname "$(readlink -f "$(command -v java)")")")" "$work/root/opt/java"
+    ln -s /opt/java/bin/java "$work/root/usr/bin"
     rm -rf "$work/root/var/cache/apt"
     base=$(builder from scratch)
     builder add -q "$base" "$work/root" /

@@ -98,7 +98,7 @@ WRITE_CLASS_PATHS=(dependency:build-classpath -Dmdep.outputFile=target/test.clas
 single_test() { # module, Class or Class#method, options of Java
   local root=$PWD
   [ "$1/target/test.classpath" -nt "$scratch/began" ] || maven -q test-compile "${WRITE_CLASS_PATHS[@]}"
-  (cd "$1" && java -ea -Xmx1500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
+  (cd "$1" && java -ea --enable-native-access=ALL-UNNAMED -Xmx1500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
     -Dflotilla.root="$root" -Dflotilla.failPoints=true -Duser.timezone=UTC "${@:3}" \
     -cp "${FIRST_JAR:+$FIRST_JAR:}target/test-classes:target/classes:$(<target/test.classpath)" org.flotilladb.base.SingleTestRun "$2")
 }

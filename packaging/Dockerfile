@@ -1,7 +1,7 @@
 # The image of a node and of the command line, built from the release archive. The last argument is the directory with the archive:
 #   mvn -Prelease -DskipTests package
 #   docker build -t flotilla -f packaging/Dockerfile server/target
-ARG JAVA_IMAGE=eclipse-temurin:17-jre
+ARG JAVA_IMAGE=eclipse-temurin:25-jre
 FROM $JAVA_IMAGE
 # The archive brings the notices and licenses of its libraries: NOTICE and licenses in /opt/flotilla-VERSION.
 ADD flotilla-*.tar.gz /opt/

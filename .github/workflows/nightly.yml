@@ -36,13 +36,12 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          # The last one builds. The other runs the test with virtual threads.
-          java-version: |
-            25
-            17
+          java-version: 25
           cache: maven
+      # The scripts call mvn, so the wrapper's version must be first on the PATH.
+      - run: echo "$(./mvnw -B -v | sed -n 's/^Maven home. //p')/bin" >>"$GITHUB_PATH"
       - run: .ci/conformance
-      - run: FLOTILLA_NEWER_JDK="$JAVA_HOME_25_X64" .ci/campaign ${{ matrix.parts }}
+      - run: .ci/campaign ${{ matrix.parts }}
       # The log ends with a command that repeats each failure.
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -1,7 +1,7 @@
 # The application with an archive of its classes, for a quick start. See "Options of the JVM" in docs/performance.md.
 #   mvn package && docker build -t ships-log .
 # Give the containers their URL in SPRING_DATASOURCE_URL, as the manifests in packaging do.
-ARG JAVA_IMAGE=eclipse-temurin:17-jre
+ARG JAVA_IMAGE=eclipse-temurin:25-jre
 FROM $JAVA_IMAGE
 COPY target/ships-log.jar /tmp/
 # Java archives no classes from nested jars.

@@ -44,7 +44,7 @@
     <plugins>
       <!-- Without the parent, Maven would not find the plugin that `mvn spotless:apply` names. -->
       <plugin>
-        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
         <configuration><skip>true</skip></configuration>
       </plugin>
     </plugins>
@@ -56,9 +56,9 @@
       <id>release</id>
       <build>
         <plugins>
-          <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
+          <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
           <plugin>
-            <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.7.3</version>
+            <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.10.2</version>
             <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
             <configuration>
               <flattenMode>ossrh</flattenMode>

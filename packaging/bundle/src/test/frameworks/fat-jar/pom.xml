@@ -5,8 +5,8 @@
   <artifactId>harbor</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.source>17</maven.compiler.source>
-    <maven.compiler.target>17</maven.compiler.target>
+    <maven.compiler.source>25</maven.compiler.source>
+    <maven.compiler.target>25</maven.compiler.target>
   </properties>
   <!-- Of two files with one name, the jar gets that of the first dependency. -->
   <dependencies>

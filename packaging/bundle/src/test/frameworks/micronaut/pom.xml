@@ -11,8 +11,8 @@
   <artifactId>harbor</artifactId>
   <version>1</version>
   <properties>
-    <jdk.version>17</jdk.version>
-    <release.version>17</release.version>
+    <jdk.version>25</jdk.version>
+    <release.version>25</release.version>
   </properties>
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId><version>0.1.0-SNAPSHOT</version></dependency>

@@ -5,7 +5,7 @@
   <artifactId>plain</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
   </properties>
@@ -34,10 +34,10 @@
       <plugin>
         <groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-maven-plugin</artifactId><version>2.4.21</version>
         <executions><execution><goals><goal>test-compile</goal></goals></execution></executions>
-        <configuration><jvmTarget>17</jvmTarget><sourceDirs><dir>src/test/kotlin</dir></sourceDirs></configuration>
+        <configuration><jvmTarget>25</jvmTarget><sourceDirs><dir>src/test/kotlin</dir></sourceDirs></configuration>
       </plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
     </plugins>
   </build>
 </project>

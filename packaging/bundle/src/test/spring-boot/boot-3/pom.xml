@@ -11,7 +11,7 @@
   <artifactId>harbor</artifactId>
   <version>1</version>
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <flotilla.version>0.1.0-SNAPSHOT</flotilla.version>
   </properties>
   <dependencies>

@@ -100,7 +100,7 @@ final class EarlyClasses {
 
     /** The JDK has further classes for numbers, times and stack traces, which differ between its versions. */
     private static String formatAsMessagesDo() {
-        return String.format("%.1f %s", 0.1, 1 / 3e30)
+        return String.format("%.1f %s", 0.1, Double.parseDouble("1.2345678901234567890e-200"))
                 + MessageFormat.format("{0}", "")
                 + Instant.now()
                 + DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC))

@@ -1,6 +1,5 @@
 package org.flotilladb.driver;
 
-import java.security.Security;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +19,6 @@ final class JavaModules {
         }
         if (settings.containsKey(UrlSetting.CERTS) || settings.containsKey(UrlSetting.CA)) {
             missing.add("java.naming");
-            // From Java 22 on, java.base has the elliptic curves.
-            if (Security.getProviders("KeyFactory.EC") == null) {
-                missing.add("jdk.crypto.ec");
-            }
         }
         missing.removeIf(name -> ModuleLayer.boot().findModule(name).isPresent());
         if (!missing.isEmpty()) {

@@ -41,7 +41,9 @@ class EarlyClassesTest {
                 .redirectOutput(log.toFile())
                 .start();
         assertEquals(0, process.waitFor());
-        assertTrue(Files.readString(log).contains("Initializing 'jdk/internal/math/FDBigInteger'"));
+        for (String name : Set.of("FDBigInteger", "MathUtils")) {
+            assertTrue(Files.readString(log).contains("Initializing 'jdk/internal/math/" + name + "'"), name);
+        }
     }
 
     static final class Application {

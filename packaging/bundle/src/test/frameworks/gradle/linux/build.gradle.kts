@@ -8,7 +8,7 @@ dependencies {
     runtimeOnly("org.flotilladb:flotilla:0.1.0-SNAPSHOT") {
         exclude(group = "org.rocksdb")
     }
-    runtimeOnly("org.rocksdb:rocksdbjni:10.10.1.1:linux64")
+    runtimeOnly("org.rocksdb:rocksdbjni:11.14.0:linux64")
 }
 
 sourceSets.main { java.srcDir("../src/main/java") }

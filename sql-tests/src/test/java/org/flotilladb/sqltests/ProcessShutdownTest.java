@@ -26,7 +26,6 @@ import org.flotilladb.base.threads.Timers;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,17 +50,9 @@ class ProcessShutdownTest {
     }
 
     @Test
-    @EnabledIfEnvironmentVariable(
-            named = "FLOTILLA_NEWER_JDK",
-            matches = ".+",
-            disabledReason = "FLOTILLA_NEWER_JDK names no JDK 25")
     void exitOnVirtualThreadClosesDatabase(@TempDir Path folder) throws Exception {
         String url = "jdbc:flotilla:file:" + folder.resolve("d");
-        List<String> command = new ArrayList<>(
-                JavaProcess.command(JavaProcess.USUAL_OPTIONS, ExitsOnVirtualThread.class.getName(), List.of(url)));
-        command.set(
-                0, Path.of(System.getenv("FLOTILLA_NEWER_JDK"), "bin", "java").toString());
-        try (JavaProcess process = JavaProcess.start(folder, command, line -> {})) {
+        try (JavaProcess process = JavaProcess.start(folder, ExitsOnVirtualThread.class.getName(), List.of(url))) {
             assertEquals(7, process.waitFor(TIMEOUT_MS), process.toString());
             assertEquals("1,2,3", idsAfterInsert(url), process.toString());
         }
@@ -127,11 +118,7 @@ class ProcessShutdownTest {
 
         public static void main(String[] args) throws Exception {
             WritesAtItsEnd.main(args);
-            Runnable exit = () -> System.exit(7);
-            ((Thread) Thread.class
-                            .getMethod("startVirtualThread", Runnable.class)
-                            .invoke(null, exit))
-                    .join();
+            Thread.startVirtualThread(() -> System.exit(7)).join();
         }
     }
 
@@ -141,7 +128,7 @@ class ProcessShutdownTest {
 
         public static void main(String[] args) throws Exception {
             WeakReference<ClassLoader> loader = deploy(args[0]);
-            // Java 17 keeps the last record class that it has linked (JDK-8078641).
+            // Java may keep the last record class that it has linked (JDK-8078641).
             deploy(args[0]);
             while (loader.get() != null) {
                 System.gc();

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Daemon threads for tasks, timers and loops. They start on demand, and end when they are idle. Nothing that a task throws ends its
- * thread, and between two tasks a thread allocates nothing. The pools of Java 17 allocate while they wait, so a full heap ends their
+ * thread, and between two tasks a thread allocates nothing. The JDK's pools allocate while they wait, so a full heap ends their
  * threads and can damage their locks. The callers limit the number of waiting tasks. Safe for many threads.
  */
 public final class Workers implements Executor, AutoCloseable {

@@ -53,8 +53,7 @@ final class CallerDrivenLoop extends LastingLoop implements ResponseWait.Reader 
     private boolean borrowToSend() {
         Thread caller = Thread.currentThread();
         // A virtual thread would block its carrier in the selector.
-        boolean isVirtual = caller.getClass().getName().endsWith("VirtualThread");
-        boolean mayBorrow = !isVirtual && Headroom.LOOP.isAvailable();
+        boolean mayBorrow = !caller.isVirtual() && Headroom.LOOP.isAvailable();
         ResponseWait.offer(this);
         synchronized (lock) {
             soleRequests = caller == lastCaller && mayBorrow ? Math.min(soleRequests + 1, SOLE_REQUESTS) : 0;

@@ -3,7 +3,6 @@ package org.flotilladb.sqltests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -11,10 +10,14 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.text.Collator;
+import java.text.ParseException;
+import java.text.RuleBasedCollator;
+import java.text.spi.CollatorProvider;
 import java.util.List;
+import java.util.Locale;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,14 +26,25 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("process")
 class CollationRulesTest {
     private static final long TIMEOUT_MS = 60_000;
-    /** Java 17 has rules for Swedish only in its own locale data. Java 25 does not have them. */
-    private static final List<String> OTHER_RULES = JavaProcess.usualOptionsAnd("-Djava.locale.providers=CLDR");
+    private static final List<String> OTHER_RULES = JavaProcess.usualOptionsAnd("-Djava.locale.providers=SPI,CLDR");
 
     private static final String FIND = "SELECT ID FROM CITY WHERE NAME = 'zurich'";
 
-    @BeforeEach
-    void needsTwoKindsOfRules() {
-        assumeTrue(Runtime.version().feature() < 23, "this Java version has one kind of locale data");
+    /** Stands for another Java version. Java asks this service only with the option above. */
+    public static final class OtherSwedish extends CollatorProvider {
+        @Override
+        public Collator getInstance(Locale locale) {
+            try {
+                return new RuleBasedCollator("< z < y < x < u < o < m < g");
+            } catch (ParseException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        @Override
+        public Locale[] getAvailableLocales() {
+            return new Locale[] {Locale.of("sv")};
+        }
     }
 
     @Test

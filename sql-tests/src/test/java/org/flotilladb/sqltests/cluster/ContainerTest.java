@@ -37,7 +37,7 @@ class ContainerTest {
         String classPath = System.getProperty("flotilla.classpath", "");
         assume(!classPath.isEmpty(), "-Dflotilla.classpath=\"$(./flotilla classpath)\" names what is shipped");
         assume(DockerClientFactory.instance().isDockerAvailable(), "no Docker engine answers");
-        String image = System.getProperty("flotilla.image", "eclipse-temurin:17-jre");
+        String image = System.getProperty("flotilla.image", "eclipse-temurin:25-jre");
         try (GenericContainer<?> container = new GenericContainer<>(DockerImageName.parse(image))) {
             List<String> names = new ArrayList<>();
             for (String entry : classPath.split(File.pathSeparator, -1)) {

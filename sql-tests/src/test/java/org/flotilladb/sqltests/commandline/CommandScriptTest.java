@@ -72,7 +72,7 @@ class CommandScriptTest {
             jar.putNextEntry(new JarEntry("org/flotilladb/server/cli/StartTraining.class"));
         }
         Files.writeString(folder.resolve("classpath"), JavaProcess.classPath());
-        mvn("3.9.9", "");
+        mvn("3.10.0", "");
     }
 
     @Test
@@ -118,7 +118,7 @@ class CommandScriptTest {
         if (!locker.equals("flock")) {
             hideTheRest();
         }
-        mvn("3.9.9", "exec 3<>'" + arrivals + "'; read -r <&3; read -r <&3; read -r <&3");
+        mvn("3.10.0", "exec 3<>'" + arrivals + "'; read -r <&3; read -r <&3; read -r <&3");
         List<JavaProcess> processes = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             processes.add(JavaProcess.start(folder, command("--version"), line -> {}));
@@ -131,26 +131,26 @@ class CommandScriptTest {
 
     @Test
     void failedBuildIsReportedAndRepeated() throws Exception {
-        mvn("3.9.9", "echo 'cannot compile'; exit 1");
+        mvn("3.10.0", "echo 'cannot compile'; exit 1");
         JavaProcess failed = run(1, command("--version"));
         assertEquals(List.of(), failed.output());
         assertTrue(failed.errors().contains("cannot compile"), failed.toString());
         assertTrue(
                 failed.errors().contains("flotilla: the build failed; its output above says why"), failed.toString());
-        mvn("3.9.9", "");
+        mvn("3.10.0", "");
         run(0, command("--version"));
     }
 
     @Test
     void missingJavaAndOldMavenAreReported() throws Exception {
-        mvn("3.6.3", "");
+        mvn("3.9.11", "");
         JavaProcess oldMaven = run(1, command("--version"));
         assertEquals(
                 1,
                 oldMaven.errors().stream()
-                        .filter(line -> line.contains("Maven 3.6.3 is too old"))
+                        .filter(line -> line.contains("Maven 3.9.11 is too old"))
                         .count());
-        assertTrue(oldMaven.toString().contains("install it with: "), oldMaven.toString());
+        assertTrue(oldMaven.toString().contains("https://maven.apache.org/"), oldMaven.toString());
 
         Path tools = Files.createDirectory(folder.resolve("tools"));
         for (String tool : List.of("bash", "env", "dirname", "readlink", "id", "sed", "head", "apt-get")) {
@@ -170,7 +170,7 @@ class CommandScriptTest {
                         "demo"));
         assertEquals(1, noJava.errors().size(), noJava.toString());
         assertTrue(
-                noJava.errors().get(0).startsWith("flotilla: there is no Java here; Flotilla needs a JDK 17 or newer"),
+                noJava.errors().get(0).startsWith("flotilla: there is no Java here; Flotilla needs a JDK 25 or newer"),
                 noJava.toString());
     }
 
@@ -232,7 +232,7 @@ class CommandScriptTest {
                 #!/bin/sh
                 case "$*" in /proc/self/cgroup) echo 'GROUP' ;; */sys/fs/cgroupFILE*) printf '%s\\n' QUOTA ;; esac
                 """.replace("GROUP", group).replace("FILE", file).replace("QUOTA", quota));
-        executable("java", "#!/bin/sh\necho 'openjdk version \"17\"' \"$@\"");
+        executable("java", "#!/bin/sh\necho 'openjdk version \"25\"' \"$@\"");
         List<String> command = command("server");
         command.set(2, "JAVA_HOME=");
         command.add(1, "_JAVA_OPTIONS=" + options);
@@ -246,7 +246,7 @@ class CommandScriptTest {
                 #!/bin/sh
                 if [ "$1" = -u ]; then echo "$3" | sed 's/C://g; s/;/:/g'; else echo "$3" | sed 's/:/;C:/g; s/^/C:/'; fi
                 """);
-        executable("java", "#!/bin/sh\necho 'openjdk version \"17\"' \"$@\"");
+        executable("java", "#!/bin/sh\necho 'openjdk version \"25\"' \"$@\"");
         Files.writeString(
                 folder.resolve("classpath"),
                 "C:" + Files.createFile(folder.resolve("a.jar")) + ";C:" + Files.createFile(folder.resolve("b.jar")));

@@ -28,41 +28,41 @@ class FlotillaScriptTest {
     @Test
     void missingJavaReportsInstallCommand() throws Exception {
         tools();
-        assertFails("there is no Java here", "apt-get install -y openjdk-17-jdk");
+        assertFails("there is no Java here", "apt-get install -y openjdk-25-jdk");
     }
 
     @Test
     void oldJavaReportsRequiredVersion() throws Exception {
-        fake("java", "echo Picked up JAVA_TOOL_OPTIONS >&2; echo 'openjdk version \"11.0.2\" 2019-01-15' >&2");
+        fake("java", "echo Picked up JAVA_TOOL_OPTIONS >&2; echo 'openjdk version \"21.0.2\" 2024-01-16' >&2");
         tools();
-        assertFails("Java 11.0.2 is too old", "JDK 17 or newer");
+        assertFails("Java 21.0.2 is too old", "JDK 25 or newer");
     }
 
     @Test
-    void missingMavenReportsInstallCommand() throws Exception {
-        fake("java", "echo 'openjdk version \"21\" 2023-09-19' >&2");
+    void missingMavenReportsWhereToGetIt() throws Exception {
+        fake("java", "echo 'openjdk version \"25\" 2025-09-16' >&2");
         tools();
-        assertFails("there is no Maven here", "apt-get install -y maven");
+        assertFails("there is no Maven here", "https://maven.apache.org/");
     }
 
     @Test
     void oldMavenReportsRequiredVersion() throws Exception {
-        fake("java", "echo 'openjdk version \"21\" 2023-09-19' >&2");
-        fake("mvn", "echo 'Apache Maven 3.6.3'");
+        fake("java", "echo 'openjdk version \"25\" 2025-09-16' >&2");
+        fake("mvn", "echo 'Apache Maven 3.9.11'");
         tools();
-        assertFails("Maven 3.6.3 is too old", "Maven 3.8 or newer");
+        assertFails("Maven 3.9.11 is too old", "Maven 3.10 or newer");
     }
 
     @Test
     void brokenJavaIsReported() throws Exception {
         fake("java", "echo 'Unable to locate a Java Runtime.' >&2; exit 1");
         tools();
-        assertFails("'java -version' does not work", "apt-get install -y openjdk-17-jdk");
+        assertFails("'java -version' does not work", "apt-get install -y openjdk-25-jdk");
     }
 
     @Test
     void brokenMavenIsReported() throws Exception {
-        fake("java", "echo 'openjdk version \"21\" 2023-09-19' >&2");
+        fake("java", "echo 'openjdk version \"25\" 2025-09-16' >&2");
         fake("mvn", "echo 'JAVA_HOME is not defined correctly' >&2; exit 1");
         tools();
         assertFails("'mvn -version' does not work");
@@ -70,18 +70,18 @@ class FlotillaScriptTest {
 
     @Test
     void missingCompilerReportsInstallCommand() throws Exception {
-        fake("java", "echo 'openjdk version \"21\" 2023-09-19' >&2");
-        fake("mvn", "echo 'Apache Maven 3.9.9'");
+        fake("java", "echo 'openjdk version \"25\" 2025-09-16' >&2");
+        fake("mvn", "echo 'Apache Maven 3.10.0'");
         tools();
-        assertFails("no compiler", "apt-get install -y openjdk-17-jdk");
+        assertFails("no compiler", "apt-get install -y openjdk-25-jdk");
     }
 
     @Test
     void oldJavaHomeIsReported() throws Exception {
-        fake("java", "echo 'openjdk version \"11.0.2\" 2019-01-15' >&2");
+        fake("java", "echo 'openjdk version \"21.0.2\" 2024-01-16' >&2");
         tools();
         environment.put("JAVA_HOME", folder.toString());
-        assertFails("Java 11.0.2 is too old", "set JAVA_HOME to it; now it is " + folder);
+        assertFails("Java 21.0.2 is too old", "set JAVA_HOME to it; now it is " + folder);
     }
 
     private void assertFails(String... words) throws Exception {

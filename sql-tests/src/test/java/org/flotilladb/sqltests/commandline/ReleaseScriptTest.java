@@ -104,7 +104,7 @@ class ReleaseScriptTest {
         assertTrue(
                 process.errors()
                         .get(0)
-                        .startsWith("flotilla: there is no Java here; Flotilla needs Java 17 or newer: "),
+                        .startsWith("flotilla: there is no Java here; Flotilla needs Java 25 or newer: "),
                 process.toString());
     }
 

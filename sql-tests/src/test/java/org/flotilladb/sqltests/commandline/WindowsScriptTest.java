@@ -42,7 +42,7 @@ class WindowsScriptTest {
 
     @Test
     void missingJavaIsReported() throws Exception {
-        assertReports("Flotilla needs Java 17 or newer");
+        assertReports("Flotilla needs Java 25 or newer");
     }
 
     @Test

@@ -85,11 +85,8 @@ public final class JavaProcess implements AutoCloseable {
     public static List<String> command(List<String> javaOptions, String mainClass, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("-Dfile.encoding=UTF-8");
-        if (Runtime.version().feature() >= 24) {
-            // The script sets the same option, because RocksDB and Netty load native code.
-            command.add("--enable-native-access=ALL-UNNAMED");
-        }
+        // The script sets the same option, because RocksDB and Netty load native code.
+        command.add("--enable-native-access=ALL-UNNAMED");
         // Nodes choose other code on larger machines. This comes first, so that a test can still set its own count.
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option -> option.startsWith("-XX:ActiveProcessorCount="))

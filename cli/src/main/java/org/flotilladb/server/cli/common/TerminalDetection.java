@@ -10,16 +10,6 @@ public final class TerminalDetection {
     /** Whether both standard input and standard output are a terminal. */
     public static boolean isInteractive() {
         Console console = System.console();
-        if (console == null) {
-            return false;
-        }
-        try {
-            // Before Java 22 there is a console only with a terminal. Later versions have isTerminal().
-            return (boolean) Console.class.getMethod("isTerminal").invoke(console);
-        } catch (NoSuchMethodException e) {
-            return true;
-        } catch (ReflectiveOperationException e) {
-            return false;
-        }
+        return console != null && console.isTerminal();
     }
 }

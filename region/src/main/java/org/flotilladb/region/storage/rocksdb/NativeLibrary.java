@@ -22,7 +22,10 @@ import org.rocksdb.util.Environment;
  */
 final class NativeLibrary {
     /** The version of rocksdbjni in the pom. */
-    static final String VERSION = "10.10.1.1";
+    static final String VERSION = "11.14.0";
+
+    /** Applications that chose the jar of one platform for an earlier Flotilla still declare this version. */
+    private static final String OLDEST_VERSION = "10.10.1.1";
 
     private static final String VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
     private static final String PREFIX = "flotilla-rocksdb-";
@@ -54,14 +57,15 @@ final class NativeLibrary {
     }
 
     private static boolean isRecent(int major, int minor) {
-        String[] needed = VERSION.split("\\.", -1);
+        String[] needed = OLDEST_VERSION.split("\\.", -1);
         int neededMajor = Integer.parseInt(needed[0]);
         return major > neededMajor || (major == neededMajor && minor >= Integer.parseInt(needed[1]));
     }
 
     private static StorageException wrongVersion(String problem, Throwable cause) {
         return refused(
-                "Flotilla needs RocksDB " + VERSION + ", but " + problem + ": declare org.rocksdb:rocksdbjni:" + VERSION
+                "Flotilla needs RocksDB " + OLDEST_VERSION + " or newer, but " + problem
+                        + ": declare org.rocksdb:rocksdbjni:" + VERSION
                         + " as a direct dependency, so that it replaces the version of other libraries, such as Kafka"
                         + " Streams.",
                 cause);

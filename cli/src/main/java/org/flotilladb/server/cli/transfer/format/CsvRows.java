@@ -3,6 +3,7 @@ package org.flotilladb.server.cli.transfer.format;
 import de.siegmar.fastcsv.reader.CsvCallbackHandler;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
+import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
 import de.siegmar.fastcsv.reader.RecordType;
 import java.io.IOException;
 import java.io.Reader;
@@ -43,8 +44,8 @@ final class CsvRows implements RowSource {
                 // quotes ends with a carriage return.
                 .trimWhitespacesAroundQuotes(true)
                 .skipEmptyLines(false)
-                .allowExtraFields(true)
-                .allowMissingFields(true)
+                .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
+                .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
                 .maxBufferSize(SourceRow.MAX_LENGTH_CHARS + (1 << 16))
                 .build(fields, new WithEndMark(text));
         this.lines = reader.iterator();

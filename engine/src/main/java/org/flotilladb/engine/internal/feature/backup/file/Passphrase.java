@@ -89,10 +89,8 @@ public final class Passphrase {
         if (variable == null) {
             return NONE;
         }
-        // Java 17 decodes the environment with the default charset, later versions with that of the locale.
-        String locale = System.getProperty("sun.jnu.encoding", "UTF-8");
-        boolean usesLocale = Runtime.version().feature() > 17 && Charset.isSupported(locale);
-        Charset charset = usesLocale ? Charset.forName(locale) : Charset.defaultCharset();
+        // Java decodes the environment with the charset of the locale.
+        Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), StandardCharsets.UTF_8);
         return ofVariable(variable, charset, Path.of("/proc/self/environ"));
     }
 

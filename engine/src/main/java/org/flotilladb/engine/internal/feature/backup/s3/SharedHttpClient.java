@@ -15,7 +15,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.flotilladb.base.threads.Mishaps;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps one HTTP client for the process, because Java 17 cannot close one. Its threads are daemons. Thread-safe. */
+/** Keeps one HTTP client for the process, so that all backups share its connections. Its threads are daemons. Thread-safe. */
 final class SharedHttpClient {
     private static @Nullable HttpClient client;
     private static String trustedFile = "";
