@@ -297,7 +297,10 @@ class CommandLineErrorsTest {
     private void assertErrorMessage(List<String> command, List<String> shown, String... words) throws Exception {
         try (JavaProcess process = JavaProcess.start(folder, command, line -> {})) {
             assertNotEquals(0, process.waitFor(TIMEOUT_MS), shown + process.toString());
-            List<String> errors = process.errors();
+            // The JVM prints this line before the command starts.
+            List<String> errors = process.errors().stream()
+                    .filter(line -> !line.equals("WARNING: java.io.tmpdir directory does not exist"))
+                    .toList();
             assertEquals(1, errors.size(), shown + process.toString());
             String errorMessage = errors.get(0);
             System.out.println(String.join(" ", shown) + "\n  -> " + errorMessage);
