@@ -33,7 +33,7 @@ class ResidentMemoryTest {
     private static final int MAX_MEMORY_MB = 128;
 
     /** The collector and the compiler have threads and tables for each processor. */
-    private static final int JVM_MB = 250 + 3 * Math.max(0, Runtime.getRuntime().availableProcessors() - 2);
+    private static final int JVM_MB = 320 + 3 * Math.max(0, Runtime.getRuntime().availableProcessors() - 2);
 
     /** The size varies with the write buffers, and the compiler still adds code. */
     private static final int NOISE_MB = 20;

@@ -25,7 +25,7 @@ final class MemoryBudget {
     private static final int BLOCK_CACHE_SHARE = 16;
     private static final long MIN_BLOCK_CACHE_BYTES = 128L << 20;
     /** Compiled code, classes, stacks, network buffers, the collector's tables, and the work of RocksDB's threads. */
-    private static final long JVM_BYTES = 250L << 20;
+    private static final long JVM_BYTES = 320L << 20;
 
     private static final long MIN_DATA_BYTES = 30L << 20;
 
