@@ -80,7 +80,7 @@ class FullHeapsTest {
         String[] answer = instance.awaitOutput(line -> line.startsWith(prefix), ANSWER_MS)
                 .substring(prefix.length())
                 .split("[|]", 3);
-        assertEquals("", answer[2], () -> "seed " + SEED + instance);
+        assertEquals("", answer[2], () -> "seed " + SEED + ", instance " + instances.indexOf(instance) + instances);
         return answer;
     }
 
@@ -104,7 +104,7 @@ class FullHeapsTest {
                     String problem = shop.awaitRecovery(PROMISE);
                     long tookMs = (System.nanoTime() - freeNs) / 1_000_000;
                     if (problem.isEmpty() && !shop.awaitNewBackupFile(backups, PROMISE)) {
-                        problem = "the backups have stopped";
+                        problem = "the backups have stopped: " + shop.backupStatus();
                     }
                     if (!problem.isEmpty()) {
                         Thread.getAllStackTraces()

@@ -229,6 +229,16 @@ final class HostingShop implements AutoCloseable {
         return true;
     }
 
+    String backupStatus() {
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT STATE, MESSAGE FROM FLOTILLA_BACKUP_STATUS()")) {
+            return row.next() ? row.getString(1) + " " + row.getString(2) : "no status";
+        } catch (SQLException e) {
+            return e.getMessage();
+        }
+    }
+
     private static Stream<File> files(File folder) {
         File[] inside = folder.listFiles();
         return inside == null
