@@ -46,11 +46,14 @@ public final class CopiedDefinitions {
      */
     public static void begin(SessionLocal session, String copyName, boolean keepsRows) {
         CopiedDefinitions copy = new CopiedDefinitions(session, copyName, keepsRows);
-        RUNNING.set(copy);
         RunningCommand.innermost().alsoOnEnd(() -> {
-            restoreSettings();
-            RUNNING.remove();
+            try {
+                restoreSettings();
+            } finally {
+                RUNNING.remove();
+            }
         });
+        RUNNING.set(copy);
         copy.switchOff();
     }
 

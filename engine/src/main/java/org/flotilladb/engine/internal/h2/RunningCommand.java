@@ -189,8 +189,11 @@ public final class RunningCommand {
         onEnd = earlier == null || step == null
                 ? (step == null ? earlier : step)
                 : () -> {
-                    earlier.run();
-                    step.run();
+                    try {
+                        earlier.run();
+                    } finally {
+                        step.run();
+                    }
                 };
     }
 
@@ -229,6 +232,15 @@ public final class RunningCommand {
 
     /** Removes this statement from the stack, and all above it whose end H2 has not reported. */
     public void end() {
+        try {
+            cleanUp();
+        } finally {
+            // Also on a full heap. Later calls of this thread would take a statement that stays for their caller.
+            top[0] = outer;
+        }
+    }
+
+    private void cleanUp() {
         for (RunningCommand each = (RunningCommand) top[0]; each != null && each != outer; each = each.outer) {
             if (each.onEnd != null) {
                 each.onEnd.run();
@@ -246,7 +258,6 @@ public final class RunningCommand {
         if (executed != null && outer != null && outer.session == null) {
             outer.executed = executed;
         }
-        top[0] = outer;
     }
 
     /** Returns the innermost statement of this thread, or null. */

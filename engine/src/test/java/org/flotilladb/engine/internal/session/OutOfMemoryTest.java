@@ -11,7 +11,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,6 +76,26 @@ public class OutOfMemoryTest {
         }
         connection.commit();
         return exhaust("DIRECT");
+    }
+
+    /** Called from SQL. The heap is still full when the statement cleans up. */
+    public static int exhaustAtEnd(Connection connection) {
+        RunningCommand.of((SessionLocal) ((JdbcConnection) connection).getSession())
+                .alsoOnEnd(() -> exhaust("DIRECT"));
+        return 1;
+    }
+
+    @Test
+    void statementThatCannotCleanUpLeavesNothingInItsThread() throws SQLException {
+        run(here, "CREATE ALIAS AT_END FOR '" + OutOfMemoryTest.class.getName() + ".exhaustAtEnd'");
+        try {
+            run(here, "SELECT AT_END()");
+        } catch (SQLException | OutOfMemoryError expected) {
+            // H2 does this to each session of a database that it closes.
+            here.cancel();
+        }
+
+        check(fixture.session(), "SELECT COUNT(X) FROM (SELECT DISTINCT X + 1 X FROM SYSTEM_RANGE(1, 1000))", "1000");
     }
 
     @Test

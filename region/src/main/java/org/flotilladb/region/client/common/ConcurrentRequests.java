@@ -74,10 +74,12 @@ public final class ConcurrentRequests {
         boolean first = results == null;
         if (first) {
             results = new ArrayDeque<>();
-            PENDING_RESULTS.set(results);
         }
         results.add(() -> complete(why));
         if (first) {
+            // After the allocations. A queue that a full heap leaves behind would keep all later results of this
+            // thread.
+            PENDING_RESULTS.set(results);
             try {
                 while (!results.isEmpty()) {
                     results.poll().run();
