@@ -14,7 +14,6 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -39,6 +38,7 @@ import org.flotilladb.proto.netty.FrameCodec.Frame;
 import org.flotilladb.proto.netty.limit.LoginLimit;
 import org.flotilladb.proto.netty.limit.RequestMemoryLimit;
 import org.flotilladb.proto.netty.socket.KeepAlive;
+import org.flotilladb.proto.netty.socket.LastingServerChannel;
 import org.flotilladb.proto.tls.TlsFailure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,7 +117,7 @@ public final class NettyServer implements AutoCloseable {
         Set<String> logged = ConcurrentHashMap.newKeySet();
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads.group())
-                .channel(NioServerSocketChannel.class)
+                .channel(LastingServerChannel.class)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(
