@@ -135,6 +135,9 @@ class FullHeapsTest {
                 }
             }
             report = null;
+            // G1 may still fail the next allocation of this thread, for a collection that began while the heap was
+            // full.
+            System.gc();
         }
     }
 }

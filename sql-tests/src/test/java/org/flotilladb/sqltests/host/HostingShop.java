@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.Changes;
 import org.flotilladb.base.threads.Mishaps;
@@ -179,8 +180,12 @@ final class HostingShop implements AutoCloseable {
         }
         for (int id = 0; id <= Math.max(before[0], before[1]); id++) {
             if ((sales.get(id) & ACKNOWLEDGED) != 0 && sales.get(id) != ACKNOWLEDGED + LISTENED + SUBSCRIBED) {
-                return "the sale " + id + " has not reached the "
-                        + ((sales.get(id) & LISTENED) == 0 ? "listener" : "subscription");
+                int missing = (sales.get(id) & LISTENED) == 0 ? LISTENED : SUBSCRIBED;
+                long later = IntStream.range(id, MAX_SALES)
+                        .filter(each -> (sales.get(each) & missing) != 0)
+                        .count();
+                return "the sale " + id + " has not reached the " + (missing == LISTENED ? "listener" : "subscription")
+                        + ", which has heard " + later + " later ones";
             }
         }
         try (Connection connection = pool.getConnection()) {
