@@ -56,6 +56,9 @@ class MigrationComparisonTest {
     private MigrationGrammar grammar;
     private Connection h2;
 
+    /** H2 copies a table also for a change without effect. A foreign key may then take an index that Flotilla can still drop. */
+    private boolean hasCopiedInVain;
+
     static LongStream seeds() {
         return LongStream.range(SEED, SEED + RUNS);
     }
@@ -113,6 +116,8 @@ class MigrationComparisonTest {
         // default.
         boolean hasEffects = (statement + (statement.contains("SET DATA TYPE") ? before : ""))
                 .matches("(?is).*(tenant_below|tick).*");
+        // A sequence rules out the unfenced attempt, and a function that reads a table the check of the rows.
+        hasEffects |= statement.contains("NEXT VALUE") && statement.contains("last_tenant");
         String expected = onH2(MigrationGrammar.forH2(statement));
         boolean changes = !Outcomes.isError(expected)
                 && (statement.contains("USING")
@@ -124,6 +129,10 @@ class MigrationComparisonTest {
             history.forEach(this::onH2);
         } else {
             history.add(MigrationGrammar.forH2(statement));
+            hasCopiedInVain |= !changes && statement.contains("ALTER COLUMN");
+        }
+        if (hasCopiedInVain && expected.equals("error 90085")) {
+            return;
         }
         Neighbor neighbor = neighbor(
                 number,
