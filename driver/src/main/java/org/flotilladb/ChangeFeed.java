@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.flotilladb.ChangePages.TableName;
 import org.flotilladb.Changes.Batch;
 import org.flotilladb.Changes.Change;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.keyspace.KeyHistory;
@@ -37,10 +37,10 @@ final class ChangeFeed implements Changes.Registration {
 
     private final String name;
     private volatile Workers thread;
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Latch closed = new Latch();
 
     /** Opens after the first step or failure. */
-    private final CountDownLatch begun = new CountDownLatch(1);
+    private final Latch begun = new Latch();
 
     /** That of the first connection. A later one may have another. */
     private String schema;
@@ -135,7 +135,7 @@ final class ChangeFeed implements Changes.Registration {
                     pauseMs = Math.min(failed(e), e instanceof SQLTimeoutException ? STANDBY_MS : MAX_RETRY_MS);
                     disconnect();
                 }
-                begun.countDown();
+                begun.open();
             }
         } finally {
             try {
@@ -293,7 +293,7 @@ final class ChangeFeed implements Changes.Registration {
 
     /** Returns the pause before the next attempt. */
     private long failed(Throwable failure) {
-        if (closed.getCount() > 0) {
+        if (!closed.isOpen()) {
             String text = failure instanceof SQLException ? String.valueOf(failure.getMessage()) : failure.toString();
             if (!text.equals(lastFailure)) {
                 LOG.warn("The listener of {} has failed, and tries again", name, failure);
@@ -308,7 +308,7 @@ final class ChangeFeed implements Changes.Registration {
                 LOG.warn("The listener of {} has failed in onFailure", name, e);
             }
         }
-        begun.countDown();
+        begun.open();
         retryMs = Math.min(MAX_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * retryMs));
         return retryMs;
     }
@@ -326,7 +326,7 @@ final class ChangeFeed implements Changes.Registration {
         try {
             return !closed.await(durationMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            return closed.getCount() > 0;
+            return !closed.isOpen();
         }
     }
 
@@ -338,7 +338,7 @@ final class ChangeFeed implements Changes.Registration {
 
     @Override
     public void close() {
-        closed.countDown();
+        closed.open();
         thread.awaitEnd(MAX_WAIT_MS);
     }
 

@@ -1,7 +1,6 @@
 package org.flotilladb.driver.metrics;
 
 import java.lang.management.ManagementFactory;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import javax.management.Attribute;
 import javax.management.AttributeList;
@@ -13,6 +12,7 @@ import javax.management.MBeanInfo;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import javax.management.ReflectionException;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.driver.metrics.FlotillaMetric.MetricSeries;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,7 +24,7 @@ final class MetricsBean implements DynamicMBean {
 
     private final MetricSource source;
     private @Nullable ObjectName name;
-    private final CountDownLatch removal = new CountDownLatch(1);
+    private final Latch removal = new Latch();
 
     MetricsBean(MetricSource source) {
         this.source = source;
@@ -41,7 +41,7 @@ final class MetricsBean implements DynamicMBean {
     }
 
     private synchronized void register() {
-        if (removal.getCount() == 0) {
+        if (removal.isOpen()) {
             return;
         }
         try {
@@ -61,7 +61,7 @@ final class MetricsBean implements DynamicMBean {
     }
 
     synchronized void unregister() {
-        removal.countDown();
+        removal.open();
         try {
             if (name != null) {
                 ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlScanner;
@@ -186,6 +188,17 @@ class ArchitectureTest {
                             "SharedHttpClient",
                             "Unreachable"),
                     found);
+        }
+
+        /** On a full heap, that of the JDK waits without its limit. */
+        @Test
+        void waitsWithALimitUseOurLatch() {
+            noClasses()
+                    .that()
+                    .resideOutsideOfPackage("org.flotilladb.server.cli..")
+                    .should()
+                    .callMethod(CountDownLatch.class, "await", long.class, TimeUnit.class)
+                    .check(ALL);
         }
 
         @Test

@@ -2,13 +2,13 @@ package org.flotilladb.region.store.common;
 
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.flotilladb.base.threads.HeapReserve;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.Headroom;
 import org.flotilladb.proto.MessageGroup;
@@ -335,8 +335,8 @@ public final class EventLoop {
 
     /** Waits up to ten seconds until the tasks that were submitted before have run, even if the thread is interrupted. Returns whether they have. */
     public boolean awaitIdle() {
-        CountDownLatch done = new CountDownLatch(1);
-        submit(done::countDown);
+        Latch done = new Latch();
+        submit(done::open);
         boolean interrupted = false;
         boolean waited = false;
         while (!waited) {
@@ -350,6 +350,6 @@ public final class EventLoop {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        return done.getCount() == 0;
+        return done.isOpen();
     }
 }

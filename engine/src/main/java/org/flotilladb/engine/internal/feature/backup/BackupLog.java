@@ -2,9 +2,9 @@ package org.flotilladb.engine.internal.feature.backup;
 
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -28,7 +28,7 @@ final class BackupLog {
     private final BackupSource source;
     private final ScheduleHost host;
 
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Latch closed = new Latch();
     private volatile boolean isFailing;
 
     /** Remembers its key, which takes long to derive. Null before the first use. */
@@ -66,7 +66,7 @@ final class BackupLog {
                     lastFailure = "";
                 } catch (RuntimeException e) {
                     pauseMs = POLL_MS;
-                    if (closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
+                    if (!closed.isOpen() && !e.toString().equals(lastFailure)) {
                         lastFailure = e.toString();
                         LOG.warn("The log of the database {} is delayed: {}", source.name(), lastFailure);
                     }
@@ -85,7 +85,7 @@ final class BackupLog {
      * @param isLast whether to write an end mark, after which this object writes no more
      */
     synchronized long follow(boolean isLast) {
-        Task task = closed.getCount() == 0 ? null : source.transactions().read(this::task);
+        Task task = closed.isOpen() ? null : source.transactions().read(this::task);
         isFailing = task != null && !task.state.error().isEmpty();
         if (task == null) {
             return POLL_MS;
@@ -178,7 +178,7 @@ final class BackupLog {
                 return task.state;
             }
             long silentMs = continues && !isLast ? BackupSchedule.MAX_SILENCE_MS : 0;
-            return append.run(task.state, silentMs, () -> closed.getCount() == 0);
+            return append.run(task.state, silentMs, () -> closed.isOpen());
         } catch (KeySpaceException e) {
             if (e.kind() != FailureKind.NO_HISTORY) {
                 throw e;
@@ -210,6 +210,6 @@ final class BackupLog {
     }
 
     void close() {
-        closed.countDown();
+        closed.open();
     }
 }

@@ -10,12 +10,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Waits;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
@@ -41,7 +41,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     private final ScheduleHost host;
     private final BackupClock clock;
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Latch closed = new Latch();
     private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
 
     /** By the number of the database. */
@@ -79,7 +79,7 @@ public final class BackupScheduler implements BackupSchedules {
         } catch (RuntimeException e) {
             // Without a schedule, an unavailable cluster is not the concern of this class.
             boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
-            if (matters && closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
+            if (matters && !closed.isOpen() && !e.toString().equals(lastFailure)) {
                 lastFailure = e.toString();
                 LOG.warn("The scheduled backups are delayed: {}", lastFailure);
             }
@@ -99,7 +99,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     /** Updates {@link #failingCount}. Tests call it instead of {@link #start}. */
     void watch() {
-        if (isWatched && closed.getCount() > 0) {
+        if (isWatched && !closed.isOpen()) {
             watch.poll();
         }
     }
@@ -116,7 +116,7 @@ public final class BackupScheduler implements BackupSchedules {
     private void forEach(Map<Long, BackupSchedule> current, BiConsumer<ScheduledDatabase, BackupSchedule> action) {
         current.forEach((id, schedule) -> {
             ScheduledDatabase database = databases.get(id);
-            if (closed.getCount() > 0 && database != null) {
+            if (!closed.isOpen() && database != null) {
                 action.accept(database, schedule);
             }
         });
@@ -124,7 +124,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     private synchronized Map<Long, BackupSchedule> refresh() {
         long newest = host.keySpace().catalogEpoch(true);
-        if (newest != epoch && closed.getCount() > 0) {
+        if (newest != epoch && !closed.isOpen()) {
             Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
             drops.writeAll(false);
             adoptNew(names);
@@ -134,7 +134,7 @@ public final class BackupScheduler implements BackupSchedules {
                 watching = thread.repeat(0, this::watchOrLog);
             }
             databases.forEach((id, database) -> database.runLog(
-                    closed.getCount() > 0
+                    !closed.isOpen()
                             && schedules.containsKey(id)
                             && schedules.get(id).hasLog(),
                     thread != null));
@@ -171,7 +171,7 @@ public final class BackupScheduler implements BackupSchedules {
     @Override
     public boolean storeChanges(BooleanSupplier isLast) {
         try {
-            if (closed.getCount() > 0 && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
+            if (!closed.isOpen() && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
                 CompletableFuture<?> stored = Workers.onOwnThread(
                         "flotilla-backup-log", Executors.callable(() -> pollLogs(isLast.getAsBoolean())));
                 if (!Waits.hasEnded(stored, MAX_STORE_MS)) {
@@ -179,7 +179,7 @@ public final class BackupScheduler implements BackupSchedules {
                 }
                 stored.join();
             }
-            return closed.getCount() > 0;
+            return !closed.isOpen();
         } catch (KeySpaceException | CompletionException e) {
             if (!schedules.isEmpty()) {
                 LOG.warn(
@@ -272,7 +272,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public void close() {
-        closed.countDown();
+        closed.open();
         databases.values().forEach(ScheduledDatabase::close);
         if (thread != null) {
             thread.finish();

@@ -3,10 +3,10 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
@@ -82,7 +82,7 @@ public final class FirstRestore implements BackupListener {
     /** Returns when the database exists. Returns false if this call has created it empty, because the place is unused. */
     public boolean run() throws SQLException {
         for (int attempt = 1; BackupErrors.converted(source, this::awaitTurn) == Turn.OWN; attempt++) {
-            CountDownLatch ended = new CountDownLatch(1);
+            Latch ended = new Latch();
             try {
                 hasLostTurn = false;
                 Workers.loop("flotilla-restore-lease", () -> renewUntil(ended));
@@ -96,7 +96,7 @@ public final class FirstRestore implements BackupListener {
                 }
             } finally {
                 survey = null;
-                ended.countDown();
+                ended.open();
                 release();
             }
         }
@@ -104,7 +104,7 @@ public final class FirstRestore implements BackupListener {
     }
 
     /** One request to a bucket, or the derivation of a key, may take longer than the lease. */
-    private void renewUntil(CountDownLatch ended) {
+    private void renewUntil(Latch ended) {
         try {
             while (!ended.await(RENEW_NS, TimeUnit.NANOSECONDS)) {
                 renew(ended);
@@ -114,9 +114,9 @@ public final class FirstRestore implements BackupListener {
         }
     }
 
-    private synchronized void renew(CountDownLatch ended) {
+    private synchronized void renew(Latch ended) {
         try {
-            hasLostTurn = ended.getCount() > 0 && claim() != Turn.OWN;
+            hasLostTurn = !ended.isOpen() && claim() != Turn.OWN;
         } catch (KeySpaceException e) {
             // The restore meets the same failure if it lasts.
         }
