@@ -39,7 +39,7 @@ final class ChangeFeed implements Changes.Registration {
     private volatile Workers thread;
     private final Latch closed = new Latch();
 
-    /** Opens after the first step or failure. */
+    /** Released after the first step or failure. */
     private final Latch begun = new Latch();
 
     /** That of the first connection. A later one may have another. */
@@ -135,7 +135,7 @@ final class ChangeFeed implements Changes.Registration {
                     pauseMs = Math.min(failed(e), e instanceof SQLTimeoutException ? STANDBY_MS : MAX_RETRY_MS);
                     disconnect();
                 }
-                begun.open();
+                begun.release();
             }
         } finally {
             try {
@@ -293,7 +293,7 @@ final class ChangeFeed implements Changes.Registration {
 
     /** Returns the pause before the next attempt. */
     private long failed(Throwable failure) {
-        if (!closed.isOpen()) {
+        if (!closed.isReleased()) {
             String text = failure instanceof SQLException ? String.valueOf(failure.getMessage()) : failure.toString();
             if (!text.equals(lastFailure)) {
                 LOG.warn("The listener of {} has failed, and tries again", name, failure);
@@ -308,7 +308,7 @@ final class ChangeFeed implements Changes.Registration {
                 LOG.warn("The listener of {} has failed in onFailure", name, e);
             }
         }
-        begun.open();
+        begun.release();
         retryMs = Math.min(MAX_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * retryMs));
         return retryMs;
     }
@@ -326,7 +326,7 @@ final class ChangeFeed implements Changes.Registration {
         try {
             return !closed.await(durationMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            return !closed.isOpen();
+            return !closed.isReleased();
         }
     }
 
@@ -338,7 +338,7 @@ final class ChangeFeed implements Changes.Registration {
 
     @Override
     public void close() {
-        closed.open();
+        closed.release();
         thread.awaitEnd(MAX_WAIT_MS);
     }
 

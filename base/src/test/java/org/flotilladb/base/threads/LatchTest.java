@@ -10,15 +10,15 @@ import org.junit.jupiter.api.Test;
 
 class LatchTest {
     @Test
-    void waitEndsAtItsLimitOrWhenTheLatchOpens() throws InterruptedException {
+    void waitEndsAtItsLimitOrWhenTheLatchIsReleased() throws InterruptedException {
         Latch latch = new Latch();
         assertFalse(latch.await(-1, TimeUnit.MILLISECONDS));
         assertFalse(latch.await(1, TimeUnit.MILLISECONDS));
 
-        new Thread(latch::open).start();
+        new Thread(latch::release).start();
 
         assertTrue(latch.await(1, TimeUnit.MINUTES));
-        assertTrue(latch.isOpen());
+        assertTrue(latch.isReleased());
     }
 
     @Test

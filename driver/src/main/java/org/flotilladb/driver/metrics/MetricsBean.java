@@ -41,7 +41,7 @@ final class MetricsBean implements DynamicMBean {
     }
 
     private synchronized void register() {
-        if (removal.isOpen()) {
+        if (removal.isReleased()) {
             return;
         }
         try {
@@ -61,7 +61,7 @@ final class MetricsBean implements DynamicMBean {
     }
 
     synchronized void unregister() {
-        removal.open();
+        removal.release();
         try {
             if (name != null) {
                 ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);

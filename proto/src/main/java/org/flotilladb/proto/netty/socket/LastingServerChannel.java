@@ -6,7 +6,7 @@ import org.flotilladb.base.threads.Repair;
 
 /**
  * A port that outlasts a full heap. Netty's own closes when accepting throws an Error. The node would then work on over its open
- * connections, and nobody could open another.
+ * connections, and no client or other node could open a new one.
  */
 public class LastingServerChannel extends NioServerSocketChannel {
     /** After a failure Netty stops accepting, and may lack the memory for the timer that ends this pause. */

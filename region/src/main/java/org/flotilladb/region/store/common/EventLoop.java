@@ -336,7 +336,7 @@ public final class EventLoop {
     /** Waits up to ten seconds until the tasks that were submitted before have run, even if the thread is interrupted. Returns whether they have. */
     public boolean awaitIdle() {
         Latch done = new Latch();
-        submit(done::open);
+        submit(done::release);
         boolean interrupted = false;
         boolean waited = false;
         while (!waited) {
@@ -350,6 +350,6 @@ public final class EventLoop {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        return done.isOpen();
+        return done.isReleased();
     }
 }

@@ -66,7 +66,7 @@ final class BackupLog {
                     lastFailure = "";
                 } catch (RuntimeException e) {
                     pauseMs = POLL_MS;
-                    if (!closed.isOpen() && !e.toString().equals(lastFailure)) {
+                    if (!closed.isReleased() && !e.toString().equals(lastFailure)) {
                         lastFailure = e.toString();
                         LOG.warn("The log of the database {} is delayed: {}", source.name(), lastFailure);
                     }
@@ -85,7 +85,7 @@ final class BackupLog {
      * @param isLast whether to write an end mark, after which this object writes no more
      */
     synchronized long follow(boolean isLast) {
-        Task task = closed.isOpen() ? null : source.transactions().read(this::task);
+        Task task = closed.isReleased() ? null : source.transactions().read(this::task);
         isFailing = task != null && !task.state.error().isEmpty();
         if (task == null) {
             return POLL_MS;
@@ -178,7 +178,7 @@ final class BackupLog {
                 return task.state;
             }
             long silentMs = continues && !isLast ? BackupSchedule.MAX_SILENCE_MS : 0;
-            return append.run(task.state, silentMs, () -> closed.isOpen());
+            return append.run(task.state, silentMs, closed::isReleased);
         } catch (KeySpaceException e) {
             if (e.kind() != FailureKind.NO_HISTORY) {
                 throw e;
@@ -210,6 +210,6 @@ final class BackupLog {
     }
 
     void close() {
-        closed.open();
+        closed.release();
     }
 }

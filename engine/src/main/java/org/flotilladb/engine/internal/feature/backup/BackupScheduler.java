@@ -15,7 +15,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import org.flotilladb.base.threads.Latch;
 import org.flotilladb.base.threads.Waits;
 import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.backup.BackupSchedules;
@@ -41,7 +40,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     private final ScheduleHost host;
     private final BackupClock clock;
-    private final Latch closed = new Latch();
+    private volatile boolean closed;
     private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
 
     /** By the number of the database. */
@@ -79,7 +78,7 @@ public final class BackupScheduler implements BackupSchedules {
         } catch (RuntimeException e) {
             // Without a schedule, an unavailable cluster is not the concern of this class.
             boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
-            if (matters && !closed.isOpen() && !e.toString().equals(lastFailure)) {
+            if (matters && !closed && !e.toString().equals(lastFailure)) {
                 lastFailure = e.toString();
                 LOG.warn("The scheduled backups are delayed: {}", lastFailure);
             }
@@ -99,7 +98,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     /** Updates {@link #failingCount}. Tests call it instead of {@link #start}. */
     void watch() {
-        if (isWatched && !closed.isOpen()) {
+        if (isWatched && !closed) {
             watch.poll();
         }
     }
@@ -116,7 +115,7 @@ public final class BackupScheduler implements BackupSchedules {
     private void forEach(Map<Long, BackupSchedule> current, BiConsumer<ScheduledDatabase, BackupSchedule> action) {
         current.forEach((id, schedule) -> {
             ScheduledDatabase database = databases.get(id);
-            if (!closed.isOpen() && database != null) {
+            if (!closed && database != null) {
                 action.accept(database, schedule);
             }
         });
@@ -124,7 +123,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     private synchronized Map<Long, BackupSchedule> refresh() {
         long newest = host.keySpace().catalogEpoch(true);
-        if (newest != epoch && !closed.isOpen()) {
+        if (newest != epoch && !closed) {
             Map<Long, String> names = new DatabaseDirectory(host.keySpace()).namesByNumber();
             drops.writeAll(false);
             adoptNew(names);
@@ -134,10 +133,7 @@ public final class BackupScheduler implements BackupSchedules {
                 watching = thread.repeat(0, this::watchOrLog);
             }
             databases.forEach((id, database) -> database.runLog(
-                    !closed.isOpen()
-                            && schedules.containsKey(id)
-                            && schedules.get(id).hasLog(),
-                    thread != null));
+                    !closed && schedules.containsKey(id) && schedules.get(id).hasLog(), thread != null));
             // A registry without jobs has no thread, so it needs no closing.
             databases.keySet().retainAll(schedules.keySet());
             epoch = newest;
@@ -171,7 +167,7 @@ public final class BackupScheduler implements BackupSchedules {
     @Override
     public boolean storeChanges(BooleanSupplier isLast) {
         try {
-            if (!closed.isOpen() && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
+            if (!closed && refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
                 CompletableFuture<?> stored = Workers.onOwnThread(
                         "flotilla-backup-log", Executors.callable(() -> pollLogs(isLast.getAsBoolean())));
                 if (!Waits.hasEnded(stored, MAX_STORE_MS)) {
@@ -179,7 +175,7 @@ public final class BackupScheduler implements BackupSchedules {
                 }
                 stored.join();
             }
-            return !closed.isOpen();
+            return !closed;
         } catch (KeySpaceException | CompletionException e) {
             if (!schedules.isEmpty()) {
                 LOG.warn(
@@ -272,7 +268,7 @@ public final class BackupScheduler implements BackupSchedules {
 
     @Override
     public void close() {
-        closed.open();
+        closed = true;
         databases.values().forEach(ScheduledDatabase::close);
         if (thread != null) {
             thread.finish();

@@ -96,7 +96,7 @@ public final class FirstRestore implements BackupListener {
                 }
             } finally {
                 survey = null;
-                ended.open();
+                ended.release();
                 release();
             }
         }
@@ -116,7 +116,7 @@ public final class FirstRestore implements BackupListener {
 
     private synchronized void renew(Latch ended) {
         try {
-            hasLostTurn = !ended.isOpen() && claim() != Turn.OWN;
+            hasLostTurn = !ended.isReleased() && claim() != Turn.OWN;
         } catch (KeySpaceException e) {
             // The restore meets the same failure if it lasts.
         }
