@@ -99,7 +99,11 @@ final class ChangePlan implements AutoCloseable {
 
     /** Runs the statement of a job on the catalog that a transaction reads. Throws its errors. */
     static ChangePlan of(FlotillaDatabase database, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
-        DryRun run = new DryRun(database, reader, state);
+        return of(new DryRun(database, reader, state), state);
+    }
+
+    /** Runs the statement of a job in a dry run, which closes with the plan. Throws its errors. */
+    static ChangePlan of(DryRun run, ChangeCheckpoint state) throws SQLException {
         boolean isPlanned = false;
         try {
             ChangePlan plan = new ChangePlan(run, state);
@@ -162,8 +166,12 @@ final class ChangePlan implements AutoCloseable {
 
     /** Returns whether the statement needs the rows, and a job can process them one by one. */
     boolean suitsJob() {
+        return !run.watcher().hasFunctionRead() && takesRowsOneByOne();
+    }
+
+    /** Returns whether the statement needs the rows, and no row depends on other rows of its table. */
+    boolean takesRowsOneByOne() {
         if (target == null
-                || run.watcher().hasFunctionRead()
                 || run.watcher().createdTables().size() > 1
                 || changesOtherKeys()
                 || !newForeignKeys.stream().allMatch(ForeignKeyCheck::canFindParents)) {

@@ -60,6 +60,17 @@ final class DryRun implements AutoCloseable {
         return new DryRun(real, reader, state, true);
     }
 
+    /**
+     * Opens a dry run whose results are never stored. Its expressions take their values from copies of the sequences. Its functions read the
+     * real rows from the beginning, because H2 replaces a deterministic call by its result.
+     */
+    static DryRun forCheck(FlotillaDatabase real, KeyTransaction snapshot, ChangeCheckpoint state) throws SQLException {
+        DryRun run = new DryRun(real, snapshot, state);
+        run.sharesSequences = false;
+        run.space.connectFunctions(snapshot);
+        return run;
+    }
+
     private DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state, boolean undoes)
             throws SQLException {
         this.databaseId = real.id();
@@ -175,11 +186,6 @@ final class DryRun implements AutoCloseable {
         } finally {
             session.rollback();
         }
-    }
-
-    /** Lets expressions take their values from copies of the sequences. Nothing that they compute may be stored. */
-    void keepSequencesPrivate() {
-        sharesSequences = false;
     }
 
     /** Returns the records of the new sequences, which are beyond all values taken so far. */

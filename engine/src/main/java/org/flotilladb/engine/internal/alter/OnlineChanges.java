@@ -145,8 +145,8 @@ public final class OnlineChanges {
         Runnable checkCanceled = () -> checkCanceled(session);
         Runnable pause = jobs.pausesForReads(checkCanceled);
         database.transactions().read(snapshot -> {
-            try (ChangePlan plan = ChangePlan.of(database, snapshot, state)) {
-                if (plan.suitsJob() && plan.canRejectRows()) {
+            try (ChangePlan plan = ChangePlan.of(DryRun.forCheck(database, snapshot, state), state)) {
+                if (plan.takesRowsOneByOne() && plan.canRejectRows()) {
                     new RowCheck(database, plan, snapshot, checkCanceled).run(rows -> {
                         Progress.tell(() -> "Checking rows: " + Progress.counted(rows, "row", "rows"));
                         pause.run();

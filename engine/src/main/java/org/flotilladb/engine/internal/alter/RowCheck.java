@@ -31,6 +31,7 @@ final class RowCheck {
     private final byte[] sourceRows;
     private final List<EntryIndex> uniqueIndexes;
 
+    /** @param plan that of {@link DryRun#forCheck} */
     RowCheck(FlotillaDatabase database, ChangePlan plan, KeyTransaction snapshot, Runnable checkCanceled) {
         this.checkCanceled = checkCanceled;
         this.plan = plan;
@@ -49,7 +50,6 @@ final class RowCheck {
      * @param step called from time to time with the number of rows that were read. It may pause or throw
      */
     void run(LongConsumer step) throws SQLException {
-        plan.run().keepSequencesPrivate();
         try (SortedEntries entries = new SortedEntries()) {
             long rowCount = 0;
             for (byte[] next = sourceRows; next != null; ) {

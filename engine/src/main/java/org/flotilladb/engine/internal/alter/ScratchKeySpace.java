@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -25,6 +26,7 @@ final class ScratchKeySpace implements KeySpace {
     private final List<byte[]> fences = new ArrayList<>();
     private Predicate<byte[]> isSharedSequence = key -> false;
     private KeyTransaction tables;
+    private KeyTransaction tablesOfFunctions;
     private long epoch = 1;
 
     /** @param keys the content, which the key space changes */
@@ -52,9 +54,17 @@ final class ScratchKeySpace implements KeySpace {
         isSharedSequence = sharedSequences;
     }
 
+    /** Lets Java functions read the real tables before {@link #connect}, while the tables are empty for H2's own statement. */
+    void connectFunctions(KeyTransaction reader) {
+        tablesOfFunctions = reader;
+    }
+
     /** Returns the transaction that reads a key of a real table, or null if the key is no such key. */
     KeyTransaction readerOf(byte[] key) {
-        return CatalogKeys.isMetadata(key) ? null : tables;
+        if (CatalogKeys.isMetadata(key)) {
+            return null;
+        }
+        return tables == null && tablesOfFunctions != null && H2CallContext.runsFunction() ? tablesOfFunctions : tables;
     }
 
     boolean isSharedSequence(byte[] key) {

@@ -116,8 +116,6 @@ class MigrationComparisonTest {
         // default.
         boolean hasEffects = (statement + (statement.contains("SET DATA TYPE") ? before : ""))
                 .matches("(?is).*(tenant_below|tick).*");
-        // A sequence rules out the unfenced attempt, and a function that reads a table the check of the rows.
-        hasEffects |= statement.contains("NEXT VALUE") && statement.contains("last_tenant");
         String expected = onH2(MigrationGrammar.forH2(statement));
         boolean changes = !Outcomes.isError(expected)
                 && (statement.contains("USING")
