@@ -135,8 +135,7 @@ class FullHeapsTest {
                 }
             }
             report = null;
-            // G1 may still fail the next allocation of this thread, for a collection that began while the heap was
-            // full.
+            // G1's overhead limit may still fail the next allocation that needs a collection.
             System.gc();
         }
     }
