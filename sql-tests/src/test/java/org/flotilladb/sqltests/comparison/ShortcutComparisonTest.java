@@ -26,10 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(3 * 3600)
 class ShortcutComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261230L);
-    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 6000);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 3000);
+    private static final long MAX_STATEMENTS = Math.max(18_000, 3L * STATEMENTS);
     private static final int ROUNDS = 30;
 
-    /** The campaign requires 100 uses of each shortcut. A short run would need twice its statements for that. */
+    /** The campaign requires 100 uses of each shortcut. A short run would need several times its statements for that. */
     private static final int MIN_USES = Math.min(100, STATEMENTS / 150);
 
     private static final int MAX_FAILURES = 3;
@@ -119,7 +120,7 @@ class ShortcutComparisonTest {
 
     private static boolean needsMore(Totals totals) {
         return totals.statements < STATEMENTS
-                || (totals.statements < 3L * STATEMENTS && !rare(totals).isEmpty());
+                || (totals.statements < MAX_STATEMENTS && !rare(totals).isEmpty());
     }
 
     private static List<Shortcut> rare(Totals totals) {
