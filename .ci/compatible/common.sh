@@ -29,11 +29,17 @@ has_changes() { has_backup_schedules && [ "$commit" != 71d5b55e ]; }
 has_layouts() { has_changes && [ "$commit" != eea2778a ]; }
 has_runs() { has_layouts; }
 
-flotilla() { "${jvm[@]}" -cp "$1" org.flotilladb.server.cli.Main "${@:2}"; } # class path, arguments
+# Dozens of JVMs start, most of them with the classes that ./flotilla has prepared for sharing. Those of an earlier commit ignore the file.
+share_classes() { jvm+=(-XX:SharedArchiveFile="$(ls -t "$PWD"/target/flotilla/classes-*.jsa | head -n 1)" '-Xlog:cds*=off'); }
+
+# Verification takes a quarter of a start. Only the programs that link against another build need it.
+UNVERIFIED=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+
+flotilla() { "${jvm[@]}" "${UNVERIFIED[@]}" -cp "$1" org.flotilladb.server.cli.Main "${@:2}"; } # class path, arguments
 
 start() { # class path, index, options
   rm -f "$scratch/n$2.started"
-  "${jvm[@]}" -cp "$1" org.flotilladb.server.cli.Main server --data "$scratch/data/n$2" --listen "${addresses[$2]}" \
+  "${jvm[@]}" "${UNVERIFIED[@]}" -cp "$1" org.flotilladb.server.cli.Main server --data "$scratch/data/n$2" --listen "${addresses[$2]}" \
     --peers "$nodes" "${@:3}" >"$scratch/n$2.started" 2>>"$scratch/n$2.log" &
   pid[$2]=$!
 }

@@ -83,6 +83,15 @@ public final class JavaProcess implements AutoCloseable {
 
     /** Returns the command that starts a JVM with the class path and the number of processors of this JVM. */
     public static List<String> command(List<String> javaOptions, String mainClass, List<String> arguments) {
+        List<String> command = java(javaOptions);
+        command.addAll(SharedClasses.options());
+        command.add(mainClass);
+        command.addAll(arguments);
+        return command;
+    }
+
+    /** Returns the beginning of a command, up to its class path. */
+    static List<String> java(List<String> javaOptions) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // The script sets the same option, because RocksDB and Netty load native code.
@@ -92,8 +101,6 @@ public final class JavaProcess implements AutoCloseable {
                 .filter(option -> option.startsWith("-XX:ActiveProcessorCount="))
                 .forEach(command::add);
         command.addAll(javaOptions);
-        command.addAll(List.of("-cp", classPath(), mainClass));
-        command.addAll(arguments);
         return command;
     }
 
