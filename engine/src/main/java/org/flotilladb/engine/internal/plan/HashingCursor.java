@@ -87,9 +87,14 @@ public class HashingCursor extends RestartingCursor {
         rowNs = hasEntries ? costs.entryNs() + costs.fetchNs() : costs.scanRowNs();
     }
 
-    private void charge(double ns) {
+    private void spend(double ns) {
         work.ns += ns;
         spentNs += table == null ? ns : 0;
+    }
+
+    /** Like {@link #spend}, for work that also pays for a new plan. */
+    private void charge(double ns) {
+        spend(ns);
         creditNs += ns;
         if (creditNs >= PLAN_AGAIN_NS && !work.deservesNewPlan) {
             work.deservesNewPlan = true;
@@ -116,7 +121,11 @@ public class HashingCursor extends RestartingCursor {
         boolean hasRead = search(session, conditions);
         // The query of a view has run.
         spentNs += work.ns - beforeNs;
-        charge(hasRead && StepCosts.isRemote(filter.getTable()) ? StepCosts.REQUEST_NS : searchNs);
+        charge(searchNs);
+        if (hasRead && StepCosts.isRemote(filter.getTable())) {
+            // The wait pays for no plan. A replica in this process may have answered at once.
+            spend(StepCosts.REQUEST_NS - searchNs);
+        }
         uncountedRows = conditions.isEmpty() && filter.getTable() instanceof SampledTable
                 ? filter.getTable().getRowCountApproximation(session)
                 : 0;
