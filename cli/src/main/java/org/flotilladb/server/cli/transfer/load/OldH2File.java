@@ -1,7 +1,9 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.channels.FileChannel;
@@ -58,7 +60,10 @@ final class OldH2File implements AutoCloseable {
             if (lock == null) {
                 throw new CliException(H2File.IN_USE);
             }
-            Files.copy(in, copy);
+            // Java would hand two files to the system's own transfer, which fails for a locked file under Wine.
+            try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(copy))) {
+                in.transferTo(out);
+            }
         }
         Path script = directory.resolve("script.sql");
         String user;
