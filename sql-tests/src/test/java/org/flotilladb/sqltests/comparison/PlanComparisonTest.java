@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(3600)
 class PlanComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
-    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 1500);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 3000);
     private static final int STATEMENTS_IN_RUN = 100;
     private static final String REFERENCE = ";OPTIMIZE_REUSE_RESULTS=FALSE;QUERY_CACHE_SIZE=0;OPTIMIZE_IN_LIST=FALSE";
     private static final List<Shortcut> OF_PLANS = List.of(
