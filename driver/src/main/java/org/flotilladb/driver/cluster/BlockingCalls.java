@@ -102,10 +102,6 @@ public final class BlockingCalls {
      */
     static <T> T awaitResponse(CompletableFuture<T> response, @Nullable Runnable onInterrupt)
             throws ExecutionException, InterruptedException {
-        if (response.isDone()) {
-            // A replica in this process answers at once, and its reads should not pay for the clock.
-            return response.get();
-        }
         long beganNs = System.nanoTime();
         boolean interrupted = false;
         ResponseWait.begin(response);
