@@ -57,19 +57,17 @@ final class SharedClasses {
     private static String packDirectories(Path folder) throws IOException {
         List<String> jars = new ArrayList<>();
         for (String entry : JavaProcess.classPath().split(File.pathSeparator, -1)) {
-            String jar = Files.isDirectory(Path.of(entry))
-                    ? folder.resolve(jars.size() + ".jar").toString()
-                    : entry;
-            if (!jar.equals(entry)
-                    && ToolProvider.findFirst("jar")
-                                    .orElseThrow()
-                                    .run(System.out, System.err, "-c0Mf", jar, "-C", entry, ".")
-                            != 0) {
-                throw new IOException("cannot pack " + entry + " into " + jar);
-            }
-            jars.add(jar);
+            jars.add(Files.isDirectory(Path.of(entry)) ? pack(entry, folder.resolve(jars.size() + ".jar")) : entry);
         }
         return String.join(File.pathSeparator, jars);
+    }
+
+    private static String pack(String directory, Path jar) throws IOException {
+        ToolProvider tool = ToolProvider.findFirst("jar").orElseThrow();
+        if (tool.run(System.out, System.err, "-c0Mf", jar.toString(), "-C", directory, ".") != 0) {
+            throw new IOException("cannot pack " + directory + " into " + jar);
+        }
+        return jar.toString();
     }
 
     private static void train(Path folder, String jars) throws IOException {
