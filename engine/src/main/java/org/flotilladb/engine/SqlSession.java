@@ -16,7 +16,7 @@ import org.h2.api.ErrorCode;
  */
 public interface SqlSession extends AutoCloseable {
 
-    /** Whether an error of this session has ended the transaction or the connection. Other errors undo one statement. */
+    /** Whether an error of this session may have ended the transaction or the connection. Other errors undo one statement. */
     static boolean endsTransaction(SQLException e) {
         String state = String.valueOf(e.getSQLState());
         return state.startsWith("40")

@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
@@ -123,16 +124,18 @@ final class MigratedDatabase implements AutoCloseable {
         if (!waits && (isAborted || !changes)) {
             MirrorObjects.assertFresh(sql, migration, other);
         }
-        String ofNeighbor = end(other, neighbor.last);
+        SQLException ofNeighbor = end(other, neighbor.last);
         String outcome = running.join();
-        if (Outcomes.isError(ofNeighbor)) {
-            // A change may fail each transaction that uses its table afterwards, but waits for the rows of FOR UPDATE.
-            assertEquals("error 40001", ofNeighbor);
+        if (ofNeighbor != null) {
+            assertEquals("40001", ofNeighbor.getSQLState(), ofNeighbor.getMessage());
             assertTrue(changes, "the neighbor has failed although the statement changes nothing");
-            assertFalse(neighbor.usesForUpdate, "the neighbor has failed despite FOR UPDATE");
+            // FOR UPDATE protects only its own table. The checks of that table read TENANTS, which is also a parent.
+            assertTrue(
+                    !neighbor.usesForUpdate || ofNeighbor.getMessage().contains("the definition of TENANTS"),
+                    "the neighbor has failed despite FOR UPDATE: " + ofNeighbor.getMessage());
             other.setAutoCommit(false);
             run(other, neighbor.first.toArray(String[]::new));
-            assertEquals("done", end(other, neighbor.last));
+            assertNull(end(other, neighbor.last));
         }
         MirrorObjects.assertFresh(sql, migration, inSameProcess, inOtherProcess);
         if (mishap == Mishap.NONE || !Outcomes.isError(outcome)) {
@@ -170,15 +173,18 @@ final class MigratedDatabase implements AutoCloseable {
         return false;
     }
 
-    private static String end(SqlSession neighbor, List<String> statements) throws SQLException {
-        String outcome = Outcomes.of(() -> {
+    /** Returns null if the transaction has committed. */
+    private static SQLException end(SqlSession neighbor, List<String> statements) throws SQLException {
+        try {
             run(neighbor, statements.toArray(String[]::new));
             neighbor.commit();
-            return "done";
-        });
-        neighbor.rollback();
-        neighbor.setAutoCommit(true);
-        return outcome;
+            return null;
+        } catch (SQLException e) {
+            return e;
+        } finally {
+            neighbor.rollback();
+            neighbor.setAutoCommit(true);
+        }
     }
 
     /** USING may leave rows without a parent. The caller has compared these rows with those of H2. */

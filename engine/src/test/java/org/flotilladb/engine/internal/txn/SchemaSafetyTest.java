@@ -23,7 +23,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.Outcomes;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.StoredCatalog;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -32,7 +34,6 @@ import org.flotilladb.engine.internal.catalog.TableLock;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
@@ -261,6 +262,44 @@ public class SchemaSafetyTest {
         check(there, "SELECT COUNT(*) FROM U", "2");
         there.rollback();
         check(there, "SELECT * FROM T ORDER BY ID", "1,1,7;2,2,7");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "CREATE TABLE D(ID INT REFERENCES T) | T | error 40001",
+                "ALTER TABLE C ADD COLUMN W INT | T | error 40001",
+                "ALTER TABLE C DROP COLUMN V | T | error 40001",
+                "ALTER TABLE C ALTER COLUMN V BIGINT | T | error 40001",
+                "ALTER TABLE T ADD COLUMN W INT | C | error 40001",
+                "ALTER TABLE C ALTER COLUMN V SET DEFAULT 1 | T | 2",
+                "ALTER TABLE C ADD UNIQUE (V) | T | 2",
+                "CREATE INDEX ON C(V) | T | 2"
+            })
+    void changeOfColumnsAlsoCountsForParentsAndChildren(String definition, String related, String expected)
+            throws SQLException {
+        run(here, "CREATE TABLE C(ID INT REFERENCES T, V INT)");
+        there.setAutoCommit(false);
+        run(there, "UPDATE U SET V = 2");
+        run(here, definition);
+
+        assertEquals(expected, Outcomes.of(() -> query(there, "SELECT COUNT(*) FROM " + related)));
+    }
+
+    @Test
+    void holderOfForUpdateFailsOnceIfItsCheckReadsAChangedTable() throws SQLException {
+        run(here, "ALTER TABLE U ADD CHECK (V IN (SELECT ID FROM T))");
+        there.setAutoCommit(false);
+        query(there, "SELECT * FROM U WHERE ID = 1 FOR UPDATE");
+        run(here, "CREATE INDEX ON T(V)");
+
+        SQLException failure = fails(there, "UPDATE U SET V = 2");
+        assertEquals("40001", failure.getSQLState());
+        assertTrue(failure.getMessage().contains("the definition of T was changed"), failure.getMessage());
+        there.rollback();
+        assertEquals(1, run(there, "UPDATE U SET V = 2"));
+        there.commit();
     }
 
     @Test
@@ -597,10 +636,10 @@ public class SchemaSafetyTest {
     }
 
     /** Waits until the DDL statement waits for the transactions that have written its table. */
-    private void awaitDefinition(SqlDatabase process, String table, Thread definer) throws SQLException {
-        CatalogMirror mirror = mirror(fixture.session(process));
-        KeySpaceTable found = (KeySpaceTable) mirror.database().getMainSchema().findTableOrView(mirror.keeper(), table);
-        TableLock lock = ((FlotillaDatabase) process).tableResources().lock(found.physicalId());
+    private void awaitDefinition(SqlDatabase process, String table, Thread definer) {
+        // The objects of the mirror are incomplete while the statement runs.
+        long id = new StoredCatalog(fixture).parameterOf(table).table();
+        TableLock lock = ((FlotillaDatabase) process).tableResources().lock(id);
         while (!lock.isClaimed() && definer.isAlive()) {
             Thread.yield();
         }
