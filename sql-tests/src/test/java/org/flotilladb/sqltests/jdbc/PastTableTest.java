@@ -276,6 +276,17 @@ public class PastTableTest {
     }
 
     @Test
+    void newColumnOfALargeTableTakesItsValuesFromThePast() throws SQLException {
+        run("CREATE TABLE wide AS SELECT x id, REPEAT('x', 50000) pad FROM SYSTEM_RANGE(1, 30)");
+
+        run("ALTER TABLE wide ADD COLUMN n INT USING (SELECT n FROM " + past + " p WHERE p.id = wide.id)");
+
+        assertEquals(
+                run("SELECT id, n FROM " + past + " WHERE id <= 30 ORDER BY id"),
+                run("SELECT id, n FROM wide ORDER BY id"));
+    }
+
+    @Test
     void statementInBatchesIsRefusedBeforeItsJob() {
         String delete = "DELETE FROM orders WHERE id IN (SELECT id FROM " + past + ")";
         String call = "CALL FLOTILLA_IN_BATCHES('" + delete.replace("'", "''") + "')";

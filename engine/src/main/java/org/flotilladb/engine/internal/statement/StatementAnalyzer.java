@@ -239,17 +239,18 @@ public final class StatementAnalyzer {
         if (statement instanceof CreateTable) {
             traits.add(Trait.CREATES_TABLE);
             set(Trait.USES_DEFAULT_ENGINE, H2Statements.tableData(statement).tableEngine == null);
-            // A job would read the past again and later, when an age names another moment, or the moment has left the
-            // history.
-            readsRows = H2Statements.tableQuery(statement) != null && !traits.contains(Trait.READS_HISTORY);
+            readsRows = H2Statements.tableQuery(statement) != null;
         }
 
+        // A job would read the past again and later, when an age names another moment, or the moment has left the
+        // history.
         set(
                 Trait.CAN_BE_JOB,
                 readsRows
                         && (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
                         && statement.getParameters().isEmpty()
                         && !traits.contains(Trait.READS_SESSION)
+                        && !traits.contains(Trait.READS_HISTORY)
                         && !traits.contains(Trait.WRITES_IN_QUERY)
                         && parts.tables.stream().noneMatch(Table::isTemporary));
     }
