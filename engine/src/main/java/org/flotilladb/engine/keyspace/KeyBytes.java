@@ -125,6 +125,10 @@ public final class KeyBytes {
         return Arrays.copyOf(bytes, size);
     }
 
+    public static boolean startsWith(byte[] key, byte[] prefix) {
+        return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
     /** The smallest key above all keys with this prefix; null when there is none. */
     public static byte[] after(byte[] prefix) {
         int end = prefix.length;

@@ -89,6 +89,8 @@ final class ChangePlan implements AutoCloseable {
                                 !column.isNullable() && source.nullable().contains(column.getName()))
                         .toList();
         run.continueSequences(state.sequences);
+        // The query of CREATE TABLE AS sees its incomplete table in H2, too.
+        run.setIncomplete(source == null ? List.of() : hiddenPrefixes());
     }
 
     /** Returns the parent of a new foreign key as the other sessions write it. */

@@ -68,6 +68,7 @@ final class DryRun implements AutoCloseable {
         DryRun run = new DryRun(real, snapshot, state);
         run.sharesSequences = false;
         run.space.connectFunctions(snapshot);
+        run.setIncomplete(List.of(CatalogKeys.tablePrefix(real.id(), state.newTable)));
         return run;
     }
 
@@ -132,6 +133,11 @@ final class DryRun implements AutoCloseable {
         return space.keys().get(CatalogKeys.keyRules(databaseId));
     }
 
+    /** Makes each later statement or evaluation fail with {@link IncompleteKeysRead} if it reads real keys with these prefixes. */
+    void setIncomplete(List<byte[]> prefixes) {
+        space.setIncomplete(prefixes);
+    }
+
     /** Runs a DDL statement on empty tables. */
     void execute(String sql) throws SQLException {
         CatalogMirror.of(h2()).setObserver(watcher);
@@ -141,11 +147,15 @@ final class DryRun implements AutoCloseable {
         if (named != null) {
             named.sequences().forEach(sequence -> namedSequences.add(sequence.getId()));
         }
-        session.execute(sql, connection -> {
-            try (Statement statement = connection.createStatement()) {
-                return statement.execute(sql);
-            }
-        });
+        try {
+            session.execute(sql, connection -> {
+                try (Statement statement = connection.createStatement()) {
+                    return statement.execute(sql);
+                }
+            });
+        } finally {
+            space.checkReads();
+        }
         CatalogMirror.of(h2()).setObserver(DdlObserver.NONE);
         // The statement may have retired its mirror. The session moves with its next statement.
         session.execute(null, connection -> null);
@@ -185,6 +195,8 @@ final class DryRun implements AutoCloseable {
             });
         } finally {
             session.rollback();
+            // This error replaces that of a wrong result.
+            space.checkReads();
         }
     }
 

@@ -73,7 +73,17 @@ public final class OnlineChanges {
      * @return false if the statement needs no job, cannot be one, or has an error. Nothing was changed then
      */
     public boolean run(String sql, SessionLocal session, boolean hasEffects) throws SQLException {
-        JobStatement statement = JobStatement.of(sql, database, session);
+        try {
+            return runJob(JobStatement.of(sql, database, session), session, hasEffects);
+        } catch (SQLException | KeySpaceException e) {
+            if (IncompleteKeysRead.hasCaused(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private boolean runJob(JobStatement statement, SessionLocal session, boolean hasEffects) throws SQLException {
         boolean hasCheckedRows = false;
         while (true) {
             ChangeCheckpoint state = new ChangeCheckpoint(database.id(), statement);
@@ -118,7 +128,7 @@ public final class OnlineChanges {
         state.idsAbove = new CatalogCopy(database.id(), reader).reserveIds();
     }
 
-    /** Returns whether a statement succeeds in a dry run, and no present row violates it. Changes nothing. */
+    /** Returns whether a statement succeeds in a dry run, and no present row is known to violate it. Changes nothing. */
     public boolean acceptsRows(String sql, SessionLocal session) throws SQLException {
         ChangeCheckpoint state = new ChangeCheckpoint(database.id(), JobStatement.of(sql, database, session));
         state.allowsMainColumn = false;
@@ -136,6 +146,11 @@ public final class OnlineChanges {
                 throw e;
             }
             return false;
+        } catch (KeySpaceException e) {
+            if (IncompleteKeysRead.hasCaused(e)) {
+                return true;
+            }
+            throw e;
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -27,6 +28,8 @@ final class ScratchKeySpace implements KeySpace {
     private Predicate<byte[]> isSharedSequence = key -> false;
     private KeyTransaction tables;
     private KeyTransaction tablesOfFunctions;
+    private List<byte[]> incompletePrefixes = List.of();
+    private boolean hasReadIncomplete;
     private long epoch = 1;
 
     /** @param keys the content, which the key space changes */
@@ -64,7 +67,24 @@ final class ScratchKeySpace implements KeySpace {
         if (CatalogKeys.isMetadata(key)) {
             return null;
         }
-        return tables == null && tablesOfFunctions != null && H2CallContext.runsFunction() ? tablesOfFunctions : tables;
+        KeyTransaction reader = tables == null && tablesOfFunctions != null && H2CallContext.runsFunction()
+                ? tablesOfFunctions
+                : tables;
+        hasReadIncomplete |=
+                reader != null && incompletePrefixes.stream().anyMatch(prefix -> KeyBytes.startsWith(key, prefix));
+        return reader;
+    }
+
+    /** Names the prefixes under which the real key space lacks keys until the job has ended. */
+    void setIncomplete(List<byte[]> prefixes) {
+        incompletePrefixes = prefixes;
+    }
+
+    /** Throws if an expression has read such keys. The read itself does not throw, because a function could catch that. */
+    void checkReads() {
+        if (hasReadIncomplete) {
+            throw IncompleteKeysRead.failure();
+        }
     }
 
     boolean isSharedSequence(byte[] key) {

@@ -115,7 +115,7 @@ class MigrationComparisonTest {
         // Such a function must be called only once for a row, so the fence comes first. SET DATA TYPE repeats the
         // default.
         boolean hasEffects = (statement + (statement.contains("SET DATA TYPE") ? before : ""))
-                .matches("(?is).*(tenant_below|tick).*");
+                .matches("(?is).*(tenant_below|rows_of_t|tick).*");
         String expected = onH2(MigrationGrammar.forH2(statement));
         boolean changes = !Outcomes.isError(expected)
                 && (statement.contains("USING")

@@ -25,6 +25,7 @@ public final class MigrationGrammar {
             "CREATE ALIAS last_tenant DETERMINISTIC FOR '" + FUNCTIONS + ".lastTenant'",
             "CREATE ALIAS tenant_below FOR '" + FUNCTIONS + ".tenantBelow'",
             "CREATE ALIAS known_below DETERMINISTIC FOR '" + FUNCTIONS + ".tenantBelow'",
+            "CREATE ALIAS rows_of_t FOR '" + FUNCTIONS + ".rowsOfT'",
             "CREATE ALIAS tick FOR '" + FUNCTIONS + ".tick'",
             "CREATE SEQUENCE numbers",
             "CREATE USER reader PASSWORD 'reader'",
@@ -54,8 +55,16 @@ public final class MigrationGrammar {
     }
 
     public static Integer tenantBelow(Connection connection, Integer limit) throws SQLException {
+        return valueOf(connection, "SELECT MAX(id) FROM tenants WHERE id < " + limit);
+    }
+
+    public static Integer rowsOfT(Connection connection) throws SQLException {
+        return valueOf(connection, "SELECT COUNT(*) FROM t");
+    }
+
+    private static Integer valueOf(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT MAX(id) FROM tenants WHERE id < " + limit)) {
+                ResultSet row = statement.executeQuery(query)) {
             row.next();
             return row.getObject(1, Integer.class);
         }
@@ -97,6 +106,7 @@ public final class MigrationGrammar {
                 "CASE WHEN EXISTS (SELECT * FROM tenants) THEN 1 ELSE 2 END",
                 "last_tenant()",
                 "tenant_below(7)",
+                "rows_of_t()",
                 "tick()",
                 "NEXT VALUE FOR numbers");
     }

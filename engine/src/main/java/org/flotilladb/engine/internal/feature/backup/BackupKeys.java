@@ -1,6 +1,6 @@
 package org.flotilladb.engine.internal.feature.backup;
 
-import static org.flotilladb.engine.internal.feature.backup.PortableKeys.startsWith;
+import static org.flotilladb.engine.keyspace.KeyBytes.startsWith;
 
 import java.util.Arrays;
 import org.flotilladb.engine.JobKind;

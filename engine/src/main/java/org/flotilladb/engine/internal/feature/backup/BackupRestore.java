@@ -18,6 +18,7 @@ import org.flotilladb.engine.internal.feature.backup.file.FoldedLog;
 import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.feature.backup.file.StateReader;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Used by one thread. */
@@ -64,7 +65,7 @@ public final class BackupRestore implements VerifiedBackup {
         byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
         try (StateReader keys = new StateReader(chain, passphrase, log, "Verifying", listener)) {
             while (keys.next()) {
-                if (PortableKeys.startsWith(keys.key(), catalogRows)) {
+                if (KeyBytes.startsWith(keys.key(), catalogRows)) {
                     catalog.add(keys.value());
                 }
                 values.add(keys.key(), keys.value());

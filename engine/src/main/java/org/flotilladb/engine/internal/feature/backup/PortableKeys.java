@@ -27,8 +27,4 @@ final class PortableKeys {
         System.arraycopy(portable, 1, key, 1 + number.length, portable.length - 1);
         return key;
     }
-
-    static boolean startsWith(byte[] key, byte[] prefix) {
-        return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
-    }
 }

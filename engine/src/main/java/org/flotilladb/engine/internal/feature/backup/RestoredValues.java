@@ -7,6 +7,7 @@ import java.util.List;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRecord;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
@@ -24,7 +25,7 @@ final class RestoredValues {
     /** @param key portable */
     void add(byte[] key, byte[] value) {
         schedule = Arrays.equals(key, SCHEDULE) ? BackupSchedule.of(value) : schedule;
-        JobRecord job = PortableKeys.startsWith(key, JOBS) ? JobRecord.of(value) : null;
+        JobRecord job = KeyBytes.startsWith(key, JOBS) ? JobRecord.of(value) : null;
         if (job != null && !job.hasEnded()) {
             unfinished.add(job);
         }
