@@ -40,9 +40,6 @@
     <module>integrations/junit</module>
     <module>integrations/testcontainers</module>
     <module>packaging/bom</module>
-    <module>packaging/relocations/files</module>
-    <module>packaging/relocations/history</module>
-    <module>packaging/relocations/testkit</module>
   </modules>
 
   <properties>
@@ -236,8 +233,6 @@
           <executions><execution><phase>package</phase><goals><goal>flatten</goal></goals></execution></executions>
           <configuration>
             <flattenMode>ossrh</flattenMode>
-            <!-- The relocations. -->
-            <pomElements><distributionManagement>keep</distributionManagement></pomElements>
             <outputDirectory>${project.build.directory}</outputDirectory>
             <flattenedPomFilename>flotilla.pom</flattenedPomFilename>
             <updatePomFile>true</updatePomFile>

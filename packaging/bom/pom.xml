@@ -34,7 +34,6 @@
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId><version>${project.version}</version></dependency>
     </dependencies>

@@ -115,7 +115,7 @@ class StructureTest {
 
     /** Without those that only name other artifacts. */
     private static List<String> namesOfModules() throws IOException {
-        return Pattern.compile("<module>((?!packaging/(?:bom|relocations)).+)</module>")
+        return Pattern.compile("<module>((?!packaging/bom).+)</module>")
                 .matcher(Files.readString(root().resolve("pom.xml")))
                 .results()
                 .map(module -> module.group(1))
