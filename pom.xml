@@ -93,6 +93,7 @@
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <checkstyle.version>14.4.0</checkstyle.version>
     <palantir.version>2.103.0</palantir.version>
 
     <!-- Each module sets its own. -->
@@ -180,9 +181,6 @@
   </dependencies>
 
   <build>
-    <extensions>
-      <extension><groupId>kr.motd.maven</groupId><artifactId>os-maven-plugin</artifactId><version>1.7.1</version></extension>
-    </extensions>
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
@@ -239,14 +237,12 @@
           </configuration>
         </plugin>
         <plugin>
-          <groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId><version>0.6.1</version>
+          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.12</version>
           <configuration>
-            <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
-            <attachProtoSources>false</attachProtoSources>
-            <!-- New files would make the compiler build the whole module again. -->
-            <checkStaleness>true</checkStaleness>
+            <protoc>${protobuf.version}</protoc>
+            <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           </configuration>
-          <executions><execution><goals><goal>compile</goal></goals></execution></executions>
+          <executions><execution><goals><goal>generate</goal></goals></execution></executions>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -370,6 +366,8 @@
           <plugin>
             <!-- Each public type of the exported packages has Javadoc. The tool javadoc can only demand it of all members and parameters. -->
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-checkstyle-plugin</artifactId><version>3.6.0</version>
+            <!-- The plugin's own Checkstyle cannot parse Java 25. -->
+            <dependencies><dependency><groupId>com.puppycrawl.tools</groupId><artifactId>checkstyle</artifactId><version>${checkstyle.version}</version></dependency></dependencies>
             <executions><execution><id>documented-types</id><phase>prepare-package</phase><goals><goal>check</goal></goals></execution></executions>
             <configuration>
               <skip>${maven.javadoc.skip}</skip>
