@@ -1,6 +1,5 @@
 package org.flotilladb.tools.bench;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * Loads the tables, runs each workload with each number of clients, and prints a table or JSON. The command {@code
@@ -121,6 +121,6 @@ public final class BenchmarkRunner {
     }
 
     static String quote(String text) {
-        return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
     }
 }

@@ -1,7 +1,5 @@
 package org.flotilladb.server.cli.transfer;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -18,6 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** The command {@code changes} prints committed changes, with the field names of Debezium. */
 @Command(name = "changes", description = "Print each committed change of tables as JSON Lines, in commit order.")
@@ -105,7 +106,7 @@ public final class ChangesCommand implements Callable<Integer> {
     private static void print(Changes.Batch batch) throws IOException {
         ByteArrayOutputStream lines = new ByteArrayOutputStream();
         for (Changes.Change change : batch) {
-            try (JsonGenerator json = JSON.createGenerator(lines)) {
+            try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), lines)) {
                 write(change, json);
             }
             lines.write('\n');
@@ -116,9 +117,9 @@ public final class ChangesCommand implements Callable<Integer> {
         }
     }
 
-    private static void write(Changes.Change change, JsonGenerator json) throws IOException {
+    private static void write(Changes.Change change, JsonGenerator json) {
         json.writeStartObject();
-        json.writeStringField(
+        json.writeStringProperty(
                 "op",
                 switch (change.kind()) {
                     case INSERT -> change.transactionId() == 0 ? "r" : "c";
@@ -129,19 +130,19 @@ public final class ChangesCommand implements Callable<Integer> {
         writeRaw("key", change.key(), json);
         writeRaw("before", change.oldRow(), json);
         writeRaw("after", change.newRow(), json);
-        json.writeObjectFieldStart("source");
-        json.writeStringField("schema", change.schema());
-        json.writeStringField("table", change.table());
-        json.writeStringField("position", change.position());
+        json.writeObjectPropertyStart("source");
+        json.writeStringProperty("schema", change.schema());
+        json.writeStringProperty("table", change.table());
+        json.writeStringProperty("position", change.position());
         // As a number it would be rounded by JavaScript and jq.
-        json.writeStringField("txId", String.valueOf(change.transactionId()));
-        json.writeNumberField("ts_ms", change.committed().toEpochMilli());
+        json.writeStringProperty("txId", String.valueOf(change.transactionId()));
+        json.writeNumberProperty("ts_ms", change.committed().toEpochMilli());
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private static void writeRaw(String name, String value, JsonGenerator json) throws IOException {
-        json.writeFieldName(name);
+    private static void writeRaw(String name, String value, JsonGenerator json) {
+        json.writeName(name);
         json.writeRawValue(
                 value == null
                         ? "null"

@@ -1,12 +1,5 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.json.JsonReadFeature;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -16,18 +9,33 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.server.cli.common.CliException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonReadFeature;
 
 /**
  * Reads JSON objects as rows: one in each line, or an array or a sequence of objects with any line breaks. Only the
  * first form can continue after a syntax error. Used by one thread at a time.
  */
 public final class JsonRows implements RowSource {
+    private static final int MAX_DEPTH = 1000;
+
     /** Numbers stay text here, so their length costs no time. */
     private static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxStringLength(SourceRow.MAX_LENGTH_CHARS)
                     .maxNumberLength(SourceRow.MAX_LENGTH_CHARS)
+                    .maxNestingDepth(MAX_DEPTH)
                     .build())
+            .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
             .enable(JsonReadFeature.ALLOW_TRAILING_COMMA)
             .build();
@@ -45,9 +53,9 @@ public final class JsonRows implements RowSource {
     private boolean followsCarriageReturn;
     private long line;
 
-    JsonRows(Reader text, boolean hasObjectPerLine) throws IOException {
+    JsonRows(Reader text, boolean hasObjectPerLine) {
         this.text = text;
-        this.whole = hasObjectPerLine ? null : JSON.createParser(text);
+        this.whole = hasObjectPerLine ? null : JSON.createParser(ObjectReadContext.empty(), text);
     }
 
     @Override
@@ -63,13 +71,13 @@ public final class JsonRows implements RowSource {
             return null;
         }
         String problem;
-        try (JsonParser parser = JSON.createParser(source)) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), source)) {
             SourceRow row = parser.nextToken() == JsonToken.START_OBJECT ? object(parser) : null;
             if (row != null && parser.nextToken() == null) {
                 return row;
             }
             problem = "the line is not one JSON object";
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             problem = invalid(e);
         }
         return new SourceRow(line, new String[] {source}, null, problem);
@@ -80,7 +88,7 @@ public final class JsonRows implements RowSource {
             JsonToken token = whole.nextToken();
             while (token == JsonToken.END_ARRAY
                     || (token == JsonToken.START_ARRAY
-                            && whole.getParsingContext().getParent().inRoot())) {
+                            && whole.streamReadContext().getParent().inRoot())) {
                 token = whole.nextToken();
             }
             line = whole.currentTokenLocation().getLineNr();
@@ -88,12 +96,14 @@ public final class JsonRows implements RowSource {
                 throw new CliException("line " + line + " has a value that is not a JSON object; each row must be one");
             }
             return token == null ? null : object(whole);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonIOException e) {
+            throw e.getCause();
+        } catch (JacksonException e) {
             throw new CliException("line " + whole.currentLocation().getLineNr() + ": " + invalid(e), e);
         }
     }
 
-    private static String invalid(JsonProcessingException e) {
+    private static String invalid(JacksonException e) {
         String cause =
                 e.getOriginalMessage().replaceFirst("(?s)\\s*(\\(start marker|\\(not recognized|: was exp).*", "");
         return "invalid JSON"
@@ -102,12 +112,12 @@ public final class JsonRows implements RowSource {
                         : " at character " + e.getLocation().getColumnNr()) + ": " + SourceRow.printable(cause);
     }
 
-    private SourceRow object(JsonParser parser) throws IOException {
+    private SourceRow object(JsonParser parser) {
         String[] values = new String[names.size()];
         SourceRow.Kind[] kinds = new SourceRow.Kind[values.length];
         String problem = null;
         int lengthChars = 0;
-        for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+        for (String name = parser.nextName(); name != null; name = parser.nextName()) {
             int column = column(name);
             if (column >= values.length) {
                 values = Arrays.copyOf(values, column + 1);
@@ -142,19 +152,19 @@ public final class JsonRows implements RowSource {
                 : token == JsonToken.VALUE_STRING ? SourceRow.Kind.STRING : SourceRow.Kind.LITERAL;
     }
 
-    private static String value(JsonParser parser, long line) throws IOException {
+    private static String value(JsonParser parser, long line) {
         JsonToken token = parser.currentToken();
-        return token.isStructStart() ? nested(parser, line) : token == JsonToken.VALUE_NULL ? null : parser.getText();
+        return token.isStructStart() ? nested(parser, line) : token == JsonToken.VALUE_NULL ? null : parser.getString();
     }
 
     /** Copies numbers as text, because a double would lose digits. */
-    private static String nested(JsonParser parser, long line) throws IOException {
+    private static String nested(JsonParser parser, long line) {
         StringWriter copy = new StringWriter();
-        try (JsonGenerator out = JSON.createGenerator(copy)) {
+        try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), copy)) {
             for (int depth = 0; ; parser.nextToken()) {
                 JsonToken token = parser.currentToken();
                 if (token.isNumeric()) {
-                    out.writeNumber(parser.getText());
+                    out.writeNumber(parser.getString());
                 } else {
                     out.copyCurrentEvent(parser);
                 }
@@ -203,7 +213,7 @@ public final class JsonRows implements RowSource {
     public static SourceRow elements(String text) {
         List<String> values = new ArrayList<>();
         List<SourceRow.Kind> kinds = new ArrayList<>();
-        try (JsonParser parser = JSON.createParser(text)) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text)) {
             if (parser.nextToken() != JsonToken.START_ARRAY) {
                 return null;
             }
@@ -214,7 +224,7 @@ public final class JsonRows implements RowSource {
             return parser.nextToken() != null
                     ? null
                     : new SourceRow(0, values.toArray(String[]::new), kinds.toArray(SourceRow.Kind[]::new), null);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return null;
         }
     }

@@ -1,7 +1,5 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -14,10 +12,18 @@ import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
 import org.flotilladb.server.cli.common.CliException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamWriteFeature;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Writes the rows of one result while it reads them. Used by one thread. */
 public final class ResultExport {
-    private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .disable(StreamWriteFeature.AUTO_CLOSE_TARGET, StreamWriteFeature.AUTO_CLOSE_CONTENT)
+            .rootValueSeparator("")
+            .build();
 
     /** The start of a long text, which decides whether it looks like a formula. */
     private static final int START_CHARS = 1024;
@@ -85,8 +91,10 @@ public final class ResultExport {
     /** Returns a value of the current row as JSON, or null for NULL. */
     public String json(int column) throws IOException, SQLException {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = JSON.createGenerator(text)) {
+        try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), text)) {
             writeValue(json, result, types[column - 1], column);
+        } catch (JacksonIOException e) {
+            throw e.getCause();
         }
         return result.wasNull() ? null : text.toString();
     }
@@ -110,21 +118,20 @@ public final class ResultExport {
             }
         }
         long rows = 0;
-        try (JsonGenerator json = JSON.createGenerator(out)) {
-            json.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
-                    .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT);
-            json.setRootValueSeparator(null);
+        try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), out)) {
             for (; result.next(); rows++) {
                 json.writeRaw(!isArray ? "" : rows == 0 ? "[\n" : ",\n");
                 json.writeStartObject();
                 for (int i = 0; i < types.length; i++) {
-                    json.writeFieldName(names[i]);
+                    json.writeName(names[i]);
                     writeValue(json, result, types[i], i + 1);
                 }
                 json.writeEndObject();
                 json.writeRaw(isArray ? "" : "\n");
             }
             json.writeRaw(!isArray ? "" : rows == 0 ? "[]\n" : "\n]\n");
+        } catch (JacksonIOException e) {
+            throw e.getCause();
         }
         return rows;
     }

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
@@ -18,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * Converts the texts of one column of a file for one column of a table. It rejects what the database would round or
@@ -273,7 +273,7 @@ public final class ValueConverter {
     /** H2 parses bytes as JSON. The elements of an array must have one type, so a string becomes bytes too. */
     private static Object json(String value, SourceRow.Kind kind) {
         String json = kind == SourceRow.Kind.STRING
-                ? '"' + new String(JsonStringEncoder.getInstance().quoteAsString(value)) + '"'
+                ? '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(value)) + '"'
                 : value;
         return json.isEmpty() ? null : json.getBytes(StandardCharsets.UTF_8);
     }
