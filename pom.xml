@@ -66,7 +66,7 @@
     <jline.version>4.7.1</jline.version>
     <fastcsv.version>4.4.1</fastcsv.version>
     <woodstox.version>7.4.0</woodstox.version>
-    <jackson.version>3.3.0</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <uplot.version>1.6.30</uplot.version>
     <!-- The number 6.65.7 is an older release of this series. CodeMirror 6 needs a bundler. -->
     <codemirror.version>5.65.20</codemirror.version>
@@ -88,12 +88,11 @@
     <spring.version>7.1.1</spring.version>
     <micrometer.version>1.18.1</micrometer.version>
     <smallrye-config.version>4.3.1</smallrye-config.version>
-    <asm.version>9.11.1</asm.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <checkstyle.version>14.4.0</checkstyle.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
     <palantir.version>2.103.0</palantir.version>
 
     <!-- Each module sets its own. -->
@@ -168,7 +167,6 @@
       <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><version>${smallrye-config.version}</version></dependency>
-      <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
@@ -201,6 +199,7 @@
                 <artifactItems>
                   <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>1.4.200</version></artifactItem>
                   <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.1.214</version></artifactItem>
+                  <!-- Spring Boot 4.2 selects it, and Flotilla must refuse it. -->
                   <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.5.252</version></artifactItem>
                 </artifactItems>
               </configuration>
@@ -237,7 +236,7 @@
           </configuration>
         </plugin>
         <plugin>
-          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.12</version>
+          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.14</version>
           <configuration>
             <protoc>${protobuf.version}</protoc>
             <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>

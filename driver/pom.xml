@@ -14,7 +14,7 @@
   <properties>
     <test.forks>1</test.forks>
     <module.name>org.flotilladb.driver</module.name>
-    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.ow2.asm:asm,org.slf4j:slf4j-api</permitted.dependencies>
+    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.slf4j:slf4j-api</permitted.dependencies>
   </properties>
 
   <dependencies>

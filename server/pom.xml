@@ -17,7 +17,7 @@
     <test.mode>concurrent</test.mode>
     <test.threads>3</test.threads>
     <module.name>org.flotilladb.server</module.name>
-    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.ow2.asm:asm,org.slf4j:slf4j-api,org.rocksdb:rocksdbjni</permitted.dependencies>
+    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.slf4j:slf4j-api,org.rocksdb:rocksdbjni</permitted.dependencies>
   </properties>
 
   <dependencies>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>flotilla</artifactId>
   <name>Flotilla :: bundle</name>
-  <description>The one dependency of an application: driver, embedded databases and nodes, with H2, Netty, protobuf and ASM relocated.</description>
+  <description>The one dependency of an application: driver, embedded databases and nodes, with H2, Netty and protobuf relocated.</description>
 
   <properties>
     <!-- This module rewrites classes. -->
@@ -33,7 +33,6 @@
         <directory>..</directory><targetPath>META-INF</targetPath>
         <includes>
           <include>NOTICE</include>
-          <include>licenses/asm.txt</include>
           <include>licenses/h2.txt</include>
           <include>licenses/netty.txt</include>
           <include>licenses/protobuf.txt</include>
@@ -110,7 +109,6 @@
                 <relocation><pattern>org.h2</pattern><shadedPattern>org.flotilladb.shaded.h2</shadedPattern></relocation>
                 <relocation><pattern>io.netty</pattern><shadedPattern>org.flotilladb.shaded.netty</shadedPattern></relocation>
                 <relocation><pattern>com.google.protobuf</pattern><shadedPattern>org.flotilladb.shaded.protobuf</shadedPattern></relocation>
-                <relocation><pattern>org.objectweb.asm</pattern><shadedPattern>org.flotilladb.shaded.asm</shadedPattern></relocation>
               </relocations>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />
@@ -130,11 +128,8 @@
         <executions><execution><id>module-info</id><phase>package</phase><goals><goal>exec</goal></goals></execution></executions>
         <configuration>
           <executable>${java.home}/bin/java</executable>
-          <classpathScope>test</classpathScope>
           <arguments>
             <argument>-XX:TieredStopAtLevel=1</argument>
-            <argument>-classpath</argument>
-            <classpath><dependency>org.ow2.asm:asm</dependency></classpath>
             <argument>${project.basedir}/src/build/AddModuleInfo.java</argument>
             <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
           </arguments>

@@ -1,5 +1,10 @@
 import java.io.File;
 import java.io.IOException;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.attribute.CodeAttribute;
 import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -9,7 +14,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.objectweb.asm.ClassReader;
 
 /**
  * Writes the list for InliningLimit: the methods on the paths of statements that are too large to be worth inlining. A
@@ -78,32 +82,18 @@ final class ListLargeMethods {
                 if (name.endsWith(".class")
                         && CLASSES.matcher(name).region(0, name.lastIndexOf('.')).matches()
                         && !RARE_CLASSES.matcher(name).matches()) {
-                    addMethods(Files.readAllBytes(file));
+                    addMethods(ClassFile.of().parse(file));
                 }
             }
         }
     }
 
-    /** ASM's visitors do not report the size of a method, so this follows the class file as in section 4.1 of the JVM's specification. */
-    private static void addMethods(byte[] classFile) {
-        // ASM refuses the version of a newer JDK, although these parts of the format have never changed.
-        classFile[6] = 0;
-        classFile[7] = 61;
-        ClassReader reader = new ClassReader(classFile);
-        char[] buffer = new char[reader.getMaxStringLength()];
-        int at = reader.header + 8 + 2 * reader.readUnsignedShort(reader.header + 6);
-        // First the fields, which have no code, then the methods.
-        for (int part = 0; part < 2; part++) {
-            int members = reader.readUnsignedShort(at);
-            for (at += 2; members > 0; members--) {
-                String name = reader.readUTF8(at + 2, buffer);
-                int attributes = reader.readUnsignedShort(at + 6);
-                for (at += 8; attributes > 0; attributes--, at += 6 + reader.readInt(at + 2)) {
-                    int sizeBytes = reader.readUTF8(at, buffer).equals("Code") ? reader.readInt(at + 10) : 0;
-                    if (sizeBytes > MAX_INLINED_BYTES && sizeBytes <= MAX_LISTED_BYTES && !isRare(name)) {
-                        METHODS.add(reader.getClassName() + "." + name);
-                    }
-                }
+    private static void addMethods(ClassModel file) {
+        for (MethodModel method : file.methods()) {
+            String name = method.methodName().stringValue();
+            int sizeBytes = method.findAttribute(Attributes.code()).map(CodeAttribute::codeLength).orElse(0);
+            if (sizeBytes > MAX_INLINED_BYTES && sizeBytes <= MAX_LISTED_BYTES && !isRare(name)) {
+                METHODS.add(file.thisClass().asInternalName() + "." + name);
             }
         }
     }

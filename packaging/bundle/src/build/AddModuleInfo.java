@@ -1,4 +1,10 @@
 import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.attribute.ModuleAttribute;
+import java.lang.classfile.attribute.ModulePackagesAttribute;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ModuleDesc;
+import java.lang.constant.PackageDesc;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -7,9 +13,6 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
-import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.ModuleVisitor;
-import org.objectweb.asm.Opcodes;
 
 /**
  * Adds the module descriptor to the one jar. The tools of the JDK would list all packages of the jar in it. This list omits
@@ -30,6 +33,8 @@ final class AddModuleInfo {
     private static final List<String> FOR_CONSOLE =
             List.of("org/flotilladb/driver/health", "org/flotilladb/engine", "org/flotilladb/server/node/http");
 
+    private static final String NODES = "org.flotilladb.driver.EmbeddedNodeProvider";
+
     public static void main(String[] arguments) throws IOException {
         try (FileSystem jar = FileSystems.newFileSystem(Path.of(arguments[0]))) {
             Path descriptor = Files.write(jar.getPath("module-info.class"), descriptor(jar));
@@ -40,31 +45,35 @@ final class AddModuleInfo {
     }
 
     private static byte[] descriptor(FileSystem jar) throws IOException {
-        ClassWriter file = new ClassWriter(0);
-        file.visit(Opcodes.V17, Opcodes.ACC_MODULE, "module-info", null, null, null);
-        // Open, because frameworks create their plug-ins by reflection.
-        ModuleVisitor module = file.visitModule("org.flotilladb", Opcodes.ACC_OPEN, null);
-        module.visitRequire("java.base", Opcodes.ACC_MANDATED, null);
-        module.visitRequire("java.sql", Opcodes.ACC_TRANSITIVE, null);
-        REQUIRED.forEach(name -> module.visitRequire(name, 0, null));
-        OPTIONAL.forEach(name -> module.visitRequire(name, Opcodes.ACC_STATIC_PHASE, null));
-        for (String name : packages(jar)) {
-            module.visitPackage(name);
-            if (EXPORTED.contains(name) || name.startsWith("org/flotilladb/raft")) {
-                module.visitExport(name, 0);
-            } else if (FOR_CONSOLE.contains(name)) {
-                module.visitExport(name, 0, "org.flotilladb.console");
+        List<PackageDesc> packages = packages(jar).stream().map(PackageDesc::ofInternalName).toList();
+        ClassDesc driver = provider(jar, "java.sql.Driver");
+        ClassDesc nodes = provider(jar, NODES);
+        ModuleAttribute descriptor = ModuleAttribute.of(ModuleDesc.of("org.flotilladb"), module -> {
+            // Open, because frameworks create their plug-ins by reflection.
+            module.moduleFlags(ClassFile.ACC_OPEN);
+            module.requires(ModuleDesc.of("java.base"), ClassFile.ACC_MANDATED, null);
+            module.requires(ModuleDesc.of("java.sql"), ClassFile.ACC_TRANSITIVE, null);
+            REQUIRED.forEach(name -> module.requires(ModuleDesc.of(name), 0, null));
+            OPTIONAL.forEach(name -> module.requires(ModuleDesc.of(name), ClassFile.ACC_STATIC_PHASE, null));
+            for (PackageDesc each : packages) {
+                String name = each.internalName();
+                if (EXPORTED.contains(name) || name.startsWith("org/flotilladb/raft")) {
+                    module.exports(each, 0);
+                } else if (FOR_CONSOLE.contains(name)) {
+                    module.exports(each, 0, ModuleDesc.of("org.flotilladb.console"));
+                }
             }
-        }
-        module.visitUse("org/flotilladb/driver/EmbeddedNodeProvider");
-        module.visitUse("org/flotilladb/server/node/http/ConsoleProvider");
-        for (String service : List.of("java.sql.Driver", "org.flotilladb.driver.EmbeddedNodeProvider")) {
-            String provider = Files.readString(jar.getPath("META-INF/services", service)).strip();
-            module.visitProvide(service.replace('.', '/'), provider.replace('.', '/'));
-        }
-        module.visitEnd();
-        file.visitEnd();
-        return file.toByteArray();
+            module.uses(ClassDesc.of(NODES));
+            module.uses(ClassDesc.of("org.flotilladb.server.node.http.ConsoleProvider"));
+            module.provides(ClassDesc.of("java.sql.Driver"), driver);
+            module.provides(ClassDesc.of(NODES), nodes);
+        });
+        return ClassFile.of().buildModule(descriptor, file -> file.withVersion(ClassFile.JAVA_25_VERSION, 0)
+                .with(ModulePackagesAttribute.ofNames(packages)));
+    }
+
+    private static ClassDesc provider(FileSystem jar, String service) throws IOException {
+        return ClassDesc.of(Files.readString(jar.getPath("META-INF/services", service)).strip());
     }
 
     private static List<String> packages(FileSystem jar) throws IOException {

@@ -2,6 +2,10 @@ package org.flotilladb.driver;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.PoolEntry;
 import java.text.MessageFormat;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -24,10 +28,6 @@ import java.util.stream.Stream;
 import org.flotilladb.base.threads.HeapReserve;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.base.threads.Workers;
-import org.objectweb.asm.ClassReader;
-import org.objectweb.asm.ClassVisitor;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
 
 /**
  * Initializes Flotilla's classes while the heap has room. Java never repeats an initializer that has failed, and the classes for conflicts,
@@ -40,7 +40,6 @@ final class EarlyClasses {
 
     private static final String OWN = "org/flotilladb/";
     private static final String NODES = OWN + "server/node/EmbeddedNodes";
-    private static final int CLASS_CONSTANT = 7;
 
     /** Their initializers register a driver or start a thread, or belong to a relocated library. */
     private static final Pattern NEVER =
@@ -117,18 +116,15 @@ final class EarlyClasses {
             String name = open.remove();
             boolean isSkipped = NEVER.matcher(name).matches()
                     || (kind == JdbcUrl.Kind.FILE && OF_NETWORK.matcher(name).matches());
-            ClassReader file = isSkipped ? null : read(name);
+            ClassModel file = isSkipped ? null : read(name);
             if (file == null) {
                 continue;
             }
-            if (hasInitializer(file)) {
+            if (file.methods().stream().anyMatch(method -> method.methodName().equalsString("<clinit>"))) {
                 action.accept(name.replace('/', '.'));
             }
-            char[] buffer = new char[file.getMaxStringLength()];
-            for (int i = 1; i < file.getItemCount(); i++) {
-                int offset = file.getItem(i);
-                String used =
-                        offset > 0 && file.readByte(offset - 1) == CLASS_CONSTANT ? file.readUTF8(offset, buffer) : "";
+            for (PoolEntry constant : file.constantPool()) {
+                String used = constant instanceof ClassEntry type ? type.asInternalName() : "";
                 if (used.startsWith(OWN) && seen.add(used)) {
                     open.add(used);
                 }
@@ -137,27 +133,12 @@ final class EarlyClasses {
     }
 
     /** Returns null if the class loader does not give the file. */
-    private static ClassReader read(String name) {
+    private static ClassModel read(String name) {
         try (InputStream in = EarlyClasses.class.getClassLoader().getResourceAsStream(name + ".class")) {
-            return in == null ? null : new ClassReader(in);
+            return in == null ? null : ClassFile.of().parse(in.readAllBytes());
         } catch (IOException e) {
             return null;
         }
-    }
-
-    private static boolean hasInitializer(ClassReader file) {
-        boolean[] found = {false};
-        file.accept(
-                new ClassVisitor(Opcodes.ASM9) {
-                    @Override
-                    public MethodVisitor visitMethod(
-                            int access, String name, String type, String signature, String[] exceptions) {
-                        found[0] |= name.equals("<clinit>");
-                        return null;
-                    }
-                },
-                ClassReader.SKIP_CODE | ClassReader.SKIP_DEBUG);
-        return found[0];
     }
 
     private static void initialize(String name) {

@@ -1,12 +1,12 @@
 package org.flotilladb.proto;
 
+import java.lang.classfile.ClassFile;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import org.flotilladb.base.threads.HeapReserve;
-import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
 
 /**
  * Tells whether a thread has the stack and the heap to change shared state. An error in the middle of such a change would leave it half
@@ -33,24 +33,23 @@ public final class Headroom {
     }
 
     /**
-     * A class file with the method {@code static int length(int[] array)}, which declares many unused variables. The JVM checks at each call
+     * A class file with the method {@code static int length(int[] array)}, which uses the last of many variables. The JVM checks at each call
      * that their frame would fit, also in compiled code. That takes nanoseconds, and a recursion of the same size microseconds.
      */
     private static byte[] probeClass(int stackBytes) {
-        ClassWriter file = new ClassWriter(0);
-        file.visit(
-                Opcodes.V17,
-                Opcodes.ACC_FINAL,
-                Headroom.class.getName().replace('.', '/') + "Probe",
-                null,
-                "java/lang/Object",
-                null);
-        MethodVisitor code = file.visitMethod(Opcodes.ACC_STATIC, "length", "([I)I", null, null);
-        code.visitVarInsn(Opcodes.ALOAD, 0);
-        code.visitInsn(Opcodes.ARRAYLENGTH);
-        code.visitInsn(Opcodes.IRETURN);
-        code.visitMaxs(1, stackBytes / Long.BYTES);
-        return file.toByteArray();
+        int lastVariable = stackBytes / Long.BYTES - 1;
+        return ClassFile.of()
+                .build(
+                        ClassDesc.of(Headroom.class.getName() + "Probe"),
+                        file -> file.withMethodBody(
+                                "length",
+                                MethodTypeDesc.ofDescriptor("([I)I"),
+                                ClassFile.ACC_STATIC,
+                                code -> code.aload(0)
+                                        .astore(lastVariable)
+                                        .aload(lastVariable)
+                                        .arraylength()
+                                        .ireturn()));
     }
 
     /** Throws the StackOverflowError now that would otherwise occur within the work. */

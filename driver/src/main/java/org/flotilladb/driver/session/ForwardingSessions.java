@@ -1,14 +1,19 @@
 package org.flotilladb.driver.session;
 
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.TypeKind;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
 import org.h2.engine.Session;
-import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
-import org.objectweb.asm.Type;
 
 /**
  * Creates sessions of H2 that pass each abstract method to an {@link H2SessionMethods}. Only a class in H2's package can extend its
@@ -16,9 +21,9 @@ import org.objectweb.asm.Type;
  */
 final class ForwardingSessions {
 
-    private static final String PARENT = Type.getInternalName(Session.class);
-    private static final String NAME = PARENT + "OfFlotilla";
-    private static final Type TARGET = Type.getType(H2SessionMethods.class);
+    private static final ClassDesc PARENT = ClassDesc.of(Session.class.getName());
+    private static final ClassDesc NAME = ClassDesc.of(Session.class.getName() + "OfFlotilla");
+    private static final ClassDesc TARGET = ClassDesc.of(H2SessionMethods.class.getName());
     private static final Constructor<?> CONSTRUCTOR = define();
 
     private ForwardingSessions() {}
@@ -34,7 +39,7 @@ final class ForwardingSessions {
     private static Constructor<?> define() {
         try {
             return MethodHandles.privateLookupIn(Session.class, MethodHandles.lookup())
-                    .defineClass(classFile())
+                    .defineClass(classFile(abstractMethods()))
                     .getConstructor(H2SessionMethods.class);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
@@ -42,45 +47,50 @@ final class ForwardingSessions {
         }
     }
 
-    private static byte[] classFile() throws NoSuchMethodException {
-        ClassWriter file = new ClassWriter(ClassWriter.COMPUTE_MAXS);
-        file.visit(Opcodes.V17, Opcodes.ACC_PUBLIC | Opcodes.ACC_FINAL | Opcodes.ACC_SUPER, NAME, null, PARENT, null);
-        file.visitField(Opcodes.ACC_PRIVATE | Opcodes.ACC_FINAL, "target", TARGET.getDescriptor(), null, null);
-        MethodVisitor code = file.visitMethod(
-                Opcodes.ACC_PUBLIC, "<init>", Type.getMethodDescriptor(Type.VOID_TYPE, TARGET), null, null);
-        code.visitVarInsn(Opcodes.ALOAD, 0);
-        code.visitMethodInsn(Opcodes.INVOKESPECIAL, PARENT, "<init>", "()V", false);
-        code.visitVarInsn(Opcodes.ALOAD, 0);
-        code.visitVarInsn(Opcodes.ALOAD, 1);
-        code.visitFieldInsn(Opcodes.PUTFIELD, NAME, "target", TARGET.getDescriptor());
-        code.visitInsn(Opcodes.RETURN);
-        code.visitMaxs(0, 0);
+    private static List<Method> abstractMethods() throws NoSuchMethodException {
+        List<Method> methods = new ArrayList<>();
         for (Method method : Session.class.getMethods()) {
             if (Modifier.isAbstract(method.getModifiers())) {
-                forward(file, method);
+                Method target = H2SessionMethods.class.getMethod(method.getName(), method.getParameterTypes());
+                if (target.getReturnType() != method.getReturnType()) {
+                    throw new NoSuchMethodException(method.toString());
+                }
+                methods.add(method);
             }
         }
-        return file.toByteArray();
+        return methods;
     }
 
-    private static void forward(ClassWriter file, Method method) throws NoSuchMethodException {
-        if (H2SessionMethods.class
-                        .getMethod(method.getName(), method.getParameterTypes())
-                        .getReturnType()
-                != method.getReturnType()) {
-            throw new NoSuchMethodException(method.toString());
+    private static byte[] classFile(List<Method> methods) {
+        return ClassFile.of().build(NAME, file -> {
+            file.withFlags(ClassFile.ACC_PUBLIC | ClassFile.ACC_FINAL | ClassFile.ACC_SUPER)
+                    .withSuperclass(PARENT)
+                    .withField("target", TARGET, ClassFile.ACC_PRIVATE | ClassFile.ACC_FINAL)
+                    .withMethodBody(
+                            "<init>",
+                            MethodTypeDesc.of(ConstantDescs.CD_void, TARGET),
+                            ClassFile.ACC_PUBLIC,
+                            ForwardingSessions::construct);
+            for (Method method : methods) {
+                MethodTypeDesc type = MethodType.methodType(method.getReturnType(), method.getParameterTypes())
+                        .describeConstable()
+                        .orElseThrow();
+                file.withMethodBody(
+                        method.getName(), type, ClassFile.ACC_PUBLIC, code -> forward(code, method.getName(), type));
+            }
+        });
+    }
+
+    private static void construct(CodeBuilder code) {
+        code.aload(0).invokespecial(PARENT, "<init>", ConstantDescs.MTD_void);
+        code.aload(0).aload(1).putfield(NAME, "target", TARGET).return_();
+    }
+
+    private static void forward(CodeBuilder code, String name, MethodTypeDesc type) {
+        code.aload(0).getfield(NAME, "target", TARGET);
+        for (int i = 0; i < type.parameterCount(); i++) {
+            code.loadLocal(TypeKind.from(type.parameterType(i)), code.parameterSlot(i));
         }
-        String descriptor = Type.getMethodDescriptor(method);
-        MethodVisitor code = file.visitMethod(Opcodes.ACC_PUBLIC, method.getName(), descriptor, null, null);
-        code.visitVarInsn(Opcodes.ALOAD, 0);
-        code.visitFieldInsn(Opcodes.GETFIELD, NAME, "target", TARGET.getDescriptor());
-        int variable = 1;
-        for (Type parameter : Type.getArgumentTypes(method)) {
-            code.visitVarInsn(parameter.getOpcode(Opcodes.ILOAD), variable);
-            variable += parameter.getSize();
-        }
-        code.visitMethodInsn(Opcodes.INVOKEVIRTUAL, TARGET.getInternalName(), method.getName(), descriptor, false);
-        code.visitInsn(Type.getReturnType(method).getOpcode(Opcodes.IRETURN));
-        code.visitMaxs(0, 0);
+        code.invokevirtual(TARGET, name, type).return_(TypeKind.from(type.returnType()));
     }
 }

@@ -35,7 +35,8 @@ public final class JsonRows implements RowSource {
                     .maxNumberLength(SourceRow.MAX_LENGTH_CHARS)
                     .maxNestingDepth(MAX_DEPTH)
                     .build())
-            .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
+            .streamWriteConstraints(
+                    StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
             .enable(JsonReadFeature.ALLOW_TRAILING_COMMA)
             .build();
