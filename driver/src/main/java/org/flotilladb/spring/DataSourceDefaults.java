@@ -82,7 +82,7 @@ record DataSourceDefaults(ConfigurableListableBeanFactory beans) implements Bean
         }
     }
 
-    /** Applications of earlier commits name the driver, and rely on getting neither schema.sql nor create-drop. */
+    /** The manual promises an application that names the driver neither schema.sql nor create-drop. */
     private boolean createsItsOwnTables(DataSource source) {
         return isSet("spring.datasource.driver-class-name") && !(source instanceof TestDatabase);
     }

@@ -12,16 +12,15 @@ public final class AsyncCommitLimits {
 
     private AsyncCommitLimits() {}
 
-    /** Whether a transaction with these mutations is within the limits of a cluster with this version. */
-    public static boolean allow(List<Mutation> mutations, int clusterVersion) {
+    /** Whether a transaction with these mutations is within the limits. */
+    public static boolean allow(List<Mutation> mutations) {
         if (mutations.size() > MAX_KEYS) {
             return false;
         }
         long keyBytes = 0;
         for (Mutation mutation : mutations) {
             boolean isAllowed = switch (mutation.getKind()) {
-                case PUT, INSERT, DELETE -> clusterVersion >= ClusterVersion.ASYNC_COMMIT;
-                case LOCK, SHARED_LOCK -> clusterVersion >= ClusterVersion.ASYNC_LOCKS;
+                case PUT, INSERT, DELETE, LOCK, SHARED_LOCK -> true;
                 case DROP_RANGE, UNRECOGNIZED -> false;
             };
             if (!isAllowed) {
@@ -41,6 +40,6 @@ public final class AsyncCommitLimits {
         return !request.getOnePhase()
                 && request.getSecondariesCount() < MAX_KEYS
                 && keyBytes <= MAX_KEY_BYTES
-                && allow(request.getMutationsList(), ClusterVersion.HIGHEST);
+                && allow(request.getMutationsList());
     }
 }

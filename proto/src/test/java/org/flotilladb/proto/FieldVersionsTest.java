@@ -14,13 +14,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
-/** Compares the versions that the fields state, see {@code versions.proto}, with the fields of earlier commits. */
+/** Compares the versions that the fields state, see {@code versions.proto}, with the fields of the oldest version. */
 class FieldVersionsTest {
-    private static final List<String> COMMITS = List.of("21339fb", "537623e", "71d5b55e", "eea2778a", "739ef266");
-
     /** Their receivers skip unknown fields, and lose nothing that they could use. */
     private static final Set<String> RESPONSES = Set.of(
             "handshake",
@@ -31,7 +29,7 @@ class FieldVersionsTest {
             "forward_failure",
             "login_ended");
 
-    /** Since 537623e, a node rejects these with an unknown field at any depth. */
+    /** A node rejects these with an unknown field at any depth. */
     private static final List<Descriptor> CHECKED = List.of(
             RegionRequest.getDescriptor(),
             PlacementRequest.getDescriptor(),
@@ -42,45 +40,50 @@ class FieldVersionsTest {
     private final Set<Descriptor> visited = new HashSet<>();
     private final Set<String> wrong = new TreeSet<>();
 
-    @ParameterizedTest
-    @CsvSource({"21339fb, 0, false", "537623e, 2, true", "71d5b55e, 6, true", "eea2778a, 7, true", "739ef266, 8, true"})
-    void earlierCommitKnowsEachFieldThatItsVersionAllows(String commit, int version, boolean rejectsUnknown)
-            throws IOException {
-        readFieldsOf(commit);
-        CHECKED.forEach(message -> compare(message, version, rejectsUnknown));
-        List.of(Envelope.getDescriptor(), SnapshotOffer.getDescriptor(), PlacementSnapshot.getDescriptor())
-                .forEach(message -> compare(message, version, false));
-        assertEquals(
-                Set.of(),
-                wrong,
-                "state [(since) = N] with a ClusterVersion from " + (version + 1)
-                        + " to HIGHEST, and send them only then");
-    }
+    private final Set<String> present = new HashSet<>();
 
-    private void readFieldsOf(String commit) throws IOException {
+    @BeforeEach
+    void compareAllFields() throws IOException {
         try (InputStream in = getClass().getResourceAsStream("/released-fields.txt")) {
-            List<String> upToCommit = COMMITS.subList(0, COMMITS.indexOf(commit) + 1);
             new String(in.readAllBytes(), UTF_8)
                     .lines()
+                    .filter(line -> !line.startsWith("#"))
                     .map(line -> List.of(line.split(" ")))
-                    .filter(words -> upToCommit.contains(words.get(0)))
                     .forEach(words -> words.stream()
-                            .skip(2)
-                            .forEach(number -> known.add("flotilla." + words.get(1) + " " + number)));
+                            .skip(1)
+                            .forEach(number -> known.add("flotilla." + words.getFirst() + " " + number)));
         }
+        CHECKED.forEach(message -> compare(message, true));
+        List.of(Envelope.getDescriptor(), SnapshotOffer.getDescriptor(), PlacementSnapshot.getDescriptor())
+                .forEach(message -> compare(message, false));
+    }
+
+    @Test
+    void oldestVersionKnowsEachFieldThatItMayReceive() {
+        assertEquals(
+                Set.of(), wrong, "state [(since) = N] with a ClusterVersion above OLDEST, and send them only then");
+    }
+
+    /** The log of a cluster that was killed has such fields, and must replay after an upgrade. */
+    @Test
+    void noReleasedFieldIsRemoved() {
+        known.removeAll(present);
+        assertEquals(Set.of(), known);
     }
 
     private boolean isKnown(GenericDescriptor type, int number) {
-        return known.contains(type.getFullName() + " " + number);
+        String field = type.getFullName() + " " + number;
+        present.add(field);
+        return known.contains(field);
     }
 
-    private void compare(Descriptor message, int version, boolean rejectsUnknown) {
+    private void compare(Descriptor message, boolean rejectsUnknown) {
         if (!visited.add(message)) {
             return;
         }
         for (FieldDescriptor field : message.getFields()) {
             FieldOptions options = field.getOptions();
-            if (isWithheld(options.getExtension(Versions.since), version)
+            if (isWithheld(options.getExtension(Versions.since))
                     || (message == Envelope.getDescriptor() && RESPONSES.contains(field.getName()))) {
                 continue;
             }
@@ -90,10 +93,10 @@ class FieldVersionsTest {
                     wrong.add(field.getFullName());
                 }
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE && !field.isMapField()) {
-                compare(field.getMessageType(), version, rejectsUnknown);
+                compare(field.getMessageType(), rejectsUnknown);
             } else if (field.getType() == FieldDescriptor.Type.ENUM) {
                 for (EnumValueDescriptor value : field.getEnumType().getValues()) {
-                    if (!isWithheld(value.getOptions().getExtension(Versions.valueSince), version)
+                    if (!isWithheld(value.getOptions().getExtension(Versions.valueSince))
                             && !isKnown(value.getType(), value.getNumber())) {
                         wrong.add(value.getFullName());
                     }
@@ -102,7 +105,7 @@ class FieldVersionsTest {
         }
     }
 
-    private static boolean isWithheld(int since, int version) {
-        return since > version && since <= ClusterVersion.HIGHEST;
+    private static boolean isWithheld(int since) {
+        return since > ClusterVersion.OLDEST && since <= ClusterVersion.HIGHEST;
     }
 }

@@ -248,11 +248,6 @@ public final class Config {
             return this;
         }
 
-        /** Same as {@link #transferOnRemoval}. */
-        public Builder handOverOnRemoval(boolean value) {
-            return transferOnRemoval(value);
-        }
-
         /**
          * Whether a peer responds to a vote request of an older term, so that the candidate learns the current term.
          */
@@ -374,11 +369,6 @@ public final class Config {
             return this;
         }
 
-        /** Same as {@link #hibernateAfterTicks}. */
-        public Builder restAfterTicks(int value) {
-            return hibernateAfterTicks(value);
-        }
-
         /**
          * Unreachable peers, which may miss entries without keeping the group awake; none by default. The leader
          * evaluates the predicate at ticks. When a peer is reachable again, the user calls {@link RawNode#wake} on
@@ -387,11 +377,6 @@ public final class Config {
         public Builder hibernateWithout(LongPredicate value) {
             hibernateWithout = Objects.requireNonNull(value, "hibernateWithout");
             return this;
-        }
-
-        /** Same as {@link #hibernateWithout}. */
-        public Builder restWithout(LongPredicate value) {
-            return hibernateWithout(value);
         }
 
         /**

@@ -64,11 +64,6 @@ public record Message(
         return new Builder(peer, type);
     }
 
-    /** Same as {@link #transferFlag}. */
-    public boolean transferMark() {
-        return transferFlag;
-    }
-
     /** The hard state to store (STORAGE_APPEND), or null if it is unchanged. */
     public HardState hardState() {
         HardState state = new HardState(term, vote, commit, promiseNs);
@@ -155,11 +150,6 @@ public record Message(
         public Builder transferFlag(boolean value) {
             transferFlag = value;
             return this;
-        }
-
-        /** Same as {@link #transferFlag}. */
-        public Builder transferMark(boolean value) {
-            return transferFlag(value);
         }
 
         public Builder vote(long value) {

@@ -178,11 +178,6 @@ public final class RawNode {
         node.followerState.releaseLease();
     }
 
-    /** Same as {@link #releaseReplicaLease}. */
-    public void giveBackReplicaLease(long now) {
-        releaseReplicaLease(now);
-    }
-
     /**
      * The end of this follower's replica lease on its monotonic clock, or {@link Long#MIN_VALUE} if it has none. A read
      * under the lease notes {@link #lastIndex} on arrival, waits until that index is applied, takes its storage
@@ -435,11 +430,6 @@ public final class RawNode {
         return node.hibernation.isActive();
     }
 
-    /** Same as {@link #isHibernated}. */
-    public boolean isResting() {
-        return isHibernated();
-    }
-
     /** Ends the hibernation. A leader renews its lease immediately, a follower checks that it has a leader. */
     public void wake(long now) {
         node.nowNs = now;
@@ -461,11 +451,6 @@ public final class RawNode {
         if (node.hibernation.isActive() && node.isLeader()) {
             node.leaderState.sendHeartbeats();
         }
-    }
-
-    /** Same as {@link #checkHibernation}. */
-    public void checkRest(long now) {
-        checkHibernation(now);
     }
 
     public Status status() {

@@ -68,9 +68,6 @@ public final class ClusterInstances implements InstanceChannel {
         if (forListening == null) {
             return List.of();
         }
-        if (!InquiryListener.isPossible(client)) {
-            return List.of(new InstanceReply("other instances, until all nodes are upgraded", new byte[0]));
-        }
         PlacementRequest.Builder request = PlacementRequest.newBuilder()
                 .setInquiry(inquiry(database, instance).setQuestion(ByteString.copyFrom(question)));
         List<InstanceReply> silentNodes = new ArrayList<>();
@@ -98,9 +95,6 @@ public final class ClusterInstances implements InstanceChannel {
 
     @Override
     public List<LockWaiter> lockWaits(List<byte[]> prefixes, long timeoutMs) {
-        if (forListening != null && !InquiryListener.isPossible(client)) {
-            return List.of();
-        }
         ListWaitsRequest.Builder list = ListWaitsRequest.newBuilder()
                 .addAllPrefixes(prefixes.stream().map(ByteString::copyFrom).toList());
         return askAllNodes(PlacementRequest.newBuilder().setListWaits(list), timeoutMs).values().stream()

@@ -20,7 +20,7 @@ final class GuestTransport implements MessageTransport {
         @Override
         public String rejectionReason(Handshake remote) {
             return remote.getLogin().getComplete()
-                    ? HandshakePolicy.otherProtocol(remote)
+                    ? HandshakePolicy.otherRelease(remote)
                     : "it does not know the secret";
         }
     };

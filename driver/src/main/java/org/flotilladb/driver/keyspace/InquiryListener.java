@@ -4,7 +4,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.InquiryRequest;
 import org.flotilladb.proto.InquiryResponse;
@@ -59,10 +58,6 @@ final class InquiryListener implements Scheduler.Resumable {
         this.answers = answers;
     }
 
-    static boolean isPossible(TransactionClient client) {
-        return client.placement().clusterVersion() >= ClusterVersion.INQUIRIES;
-    }
-
     /** Returns what stops it. */
     Runnable start() {
         client.environment().scheduler().afterMishaps(this);
@@ -79,11 +74,6 @@ final class InquiryListener implements Scheduler.Resumable {
 
     private void listen(ListenRequest.Builder request, int ofSeries) {
         if (isStopped || ofSeries != series) {
-            return;
-        }
-        if (!isPossible(client)) {
-            // The version arrives with a timestamp, and an idle application takes none.
-            var unused = client.placement().timestamp().whenComplete((timestamp, failure) -> listenLater(ofSeries));
             return;
         }
         String to = node != null ? node : nextNode();

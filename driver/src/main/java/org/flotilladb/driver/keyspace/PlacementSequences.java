@@ -5,7 +5,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.SequenceRange;
 import org.flotilladb.proto.SequenceValuesRequest;
 import org.flotilladb.proto.SequenceValuesResponse;
@@ -17,11 +16,6 @@ final class PlacementSequences implements SequenceAllocator {
 
     PlacementSequences(PlacementClient placement) {
         this.placement = placement;
-    }
-
-    @Override
-    public boolean isAvailable() {
-        return placement.clusterVersion() >= ClusterVersion.ORDERED_SEQUENCES;
     }
 
     @Override

@@ -6,13 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
-import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.DownPeer;
 import org.flotilladb.proto.ListOperatorsResponse;
@@ -175,7 +173,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
         ListStoresResponse all = BlockingCalls.await(client.stores());
         SortedMap<String, String> settings = PlacementSettingNames.toMap(all.getSettings());
         for (ClusterSettings setting : ClusterSettings.values()) {
-            settings.put(setting.settingName(), String.valueOf(isOn(setting)));
+            settings.put(setting.settingName(), String.valueOf(setting.isOn(keySpace)));
         }
         // The safe points are no settings, but depend on one.
         settings.put("safe_point", time(all.getSafePoint().getSafePoint()));
@@ -185,18 +183,6 @@ final class RegionClusterAdmin implements ClusterAdmin {
         settings.put(
                 "safe_point_held_back_ms", String.valueOf(all.getSafePoint().getHeldBackMs()));
         return settings;
-    }
-
-    private boolean isOn(ClusterSettings setting) {
-        try {
-            return setting.isOn(keySpace);
-        } catch (KeySpaceException e) {
-            // A node that refuses the key is of a release without the setting.
-            if (e.kind() == FailureKind.REFUSED) {
-                return false;
-            }
-            throw e;
-        }
     }
 
     /** Formats the time of a timestamp; empty for 0. */

@@ -11,7 +11,6 @@ import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.ChangesRequest;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.HistoryHold;
 import org.flotilladb.proto.HistoryResponse;
 import org.flotilladb.proto.KeyChange;
@@ -37,18 +36,7 @@ final class RegionHistory implements KeyHistory {
 
     @Override
     public long now() {
-        long now = BlockingCalls.await(client.now());
-        if (!isSupported()) {
-            throw new KeySpaceException(
-                    FailureKind.REFUSED,
-                    "The past and its changes need the cluster version " + ClusterVersion.HISTORY
-                            + ": finish the upgrade of all nodes.");
-        }
-        return now;
-    }
-
-    private boolean isSupported() {
-        return present.client().placement().clusterVersion() >= ClusterVersion.HISTORY;
+        return BlockingCalls.await(client.now());
     }
 
     @Override
@@ -150,8 +138,6 @@ final class RegionHistory implements KeyHistory {
     }
 
     void release(byte[] prefix) {
-        if (isSupported()) {
-            hold(prefix, 0);
-        }
+        hold(prefix, 0);
     }
 }

@@ -29,7 +29,6 @@ import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.TransactionClient;
@@ -164,7 +163,7 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public boolean servesNewest() {
-        return client.servesNewest();
+        return true;
     }
 
     @Override
@@ -219,16 +218,6 @@ public final class RegionKeySpace implements KeySpace {
     public TemporarySpace temporarySpace() {
         TemporarySpace space = client.memory().temporarySpace();
         return space != null ? space : TemporarySpace.unlimited();
-    }
-
-    @Override
-    public boolean allowsRowLayouts() {
-        return client.placement().clusterVersion() >= ClusterVersion.ROW_LAYOUTS;
-    }
-
-    @Override
-    public boolean allowsBackupRuns() {
-        return client.placement().clusterVersion() >= ClusterVersion.BACKUP_RUNS;
     }
 
     @Override

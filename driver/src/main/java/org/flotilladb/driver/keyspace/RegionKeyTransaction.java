@@ -31,7 +31,6 @@ import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.Claim;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
@@ -278,12 +277,6 @@ final class RegionKeyTransaction implements StatementTransaction {
     }
 
     @Override
-    public int programFormat() {
-        long version = transaction.client().placement().clusterVersion();
-        return version >= ClusterVersion.ROW_LAYOUTS ? 4 : version >= ClusterVersion.INDEX_PROGRAMS ? 3 : 1;
-    }
-
-    @Override
     public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
         confirm();
         return new ProgramCursor(
@@ -405,7 +398,7 @@ final class RegionKeyTransaction implements StatementTransaction {
 
     @Override
     public boolean canClaim() {
-        return RowClaim.isPossible(transaction) && !transaction.newest().isOn() && !Optimization.CLAIMS.isOff();
+        return !transaction.newest().isOn() && !Optimization.CLAIMS.isOff();
     }
 
     @Override
@@ -629,10 +622,6 @@ final class RegionKeyTransaction implements StatementTransaction {
 
     private Footprint readFootprint() {
         if (isTooLargeToLock()) {
-            return null;
-        }
-        if (mode.isolation() == TransactionMode.Isolation.SERIALIZABLE
-                && transaction.client().placement().clusterVersion() < ClusterVersion.LATER_SNAPSHOTS) {
             return null;
         }
         List<byte[]> written = new ArrayList<>();

@@ -490,8 +490,7 @@ final class SessionLink {
     private static String whyNoSession(String address, Reply reply) {
         return reply.response().hasSessionResponse()
                 ? reply.response().getSessionResponse().getGone()
-                : address
-                        + " is shutting down, runs an earlier release, or is part of an application without SERVE_SESSIONS=TRUE";
+                : address + " is shutting down, or is part of an application without SERVE_SESSIONS=TRUE";
     }
 
     /** Throws if the nodes do not accept the user, or if the caller is cancelled. */

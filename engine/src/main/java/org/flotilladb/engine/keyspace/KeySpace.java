@@ -48,13 +48,8 @@ public interface KeySpace extends AutoCloseable {
         return !isOfThisProcess() && !isGuest();
     }
 
-    /** Whether all nodes can read tables whose columns were changed without a copy. Their sessions and programs need this. */
+    /** Whether ALTER TABLE may keep the rows of a table. False in the dry run of a job that copies them. */
     default boolean allowsRowLayouts() {
-        return true;
-    }
-
-    /** Whether all nodes know the runs in a place of backups. Each of them may have to continue a schedule. */
-    default boolean allowsBackupRuns() {
         return true;
     }
 

@@ -42,11 +42,6 @@ public abstract class PlainTransaction implements StatementTransaction {
     }
 
     @Override
-    public int programFormat() {
-        return 1;
-    }
-
-    @Override
     public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
         throw new UnsupportedOperationException("this key space runs no programs");
     }

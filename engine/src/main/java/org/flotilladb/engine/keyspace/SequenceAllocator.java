@@ -16,9 +16,6 @@ public interface SequenceAllocator {
      */
     record Answer(Values values, long ticket) {}
 
-    /** False while the cluster has nodes of a release without an allocator; no other method may be called then. Once true, it stays true. */
-    boolean isAvailable();
-
     /**
      * Takes values that are beyond all that were taken before.
      *

@@ -80,9 +80,6 @@ public interface StatementTransaction extends KeyTransaction {
     /** Whether {@link #evaluate} is possible for {@code [start, end)} in this statement. */
     boolean canEvaluate(byte[] start, byte[] end);
 
-    /** The newest format of programs that all nodes know. */
-    int programFormat();
-
     /**
      * Like an ascending {@link #scan}, but the nodes that store the rows pass them to a {@link RowProgram} and return its results.
      * Requires {@link #canEvaluate}.

@@ -55,7 +55,6 @@ public final class MemoryCluster {
     volatile long origin;
 
     volatile boolean isProtected;
-    volatile boolean allowsRowLayouts = true;
     private volatile boolean fencesHeedLocks;
     volatile Runnable commitListener = () -> {};
     volatile Runnable catalogListener = () -> {};
@@ -119,11 +118,6 @@ public final class MemoryCluster {
     public synchronized long advance(long passedMs, long wallMs) {
         now = Math.max(now + 1, Math.max(KeyHistory.timeMs(now) + passedMs, wallMs) << KeyHistory.COUNTER_BITS);
         return now;
-    }
-
-    /** With false, the cluster acts as if it had a node of a release without layouts. */
-    public void allowRowLayouts(boolean allows) {
-        allowsRowLayouts = allows;
     }
 
     /** The access of a process that uses the cluster exclusively. */

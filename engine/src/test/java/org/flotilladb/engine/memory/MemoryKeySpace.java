@@ -109,11 +109,6 @@ public final class MemoryKeySpace implements KeySpace {
     }
 
     @Override
-    public boolean allowsRowLayouts() {
-        return cluster.allowsRowLayouts;
-    }
-
-    @Override
     public void raiseCatalogEpoch() {
         cluster.catalogEpoch.incrementAndGet();
     }

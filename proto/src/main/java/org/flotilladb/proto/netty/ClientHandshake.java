@@ -36,16 +36,13 @@ public final class ClientHandshake implements HandshakePolicy {
 
     @Override
     public Handshake own() {
-        return Handshake.newBuilder()
-                .setProtocolVersion(PROTOCOL_VERSION)
-                .setClusterId(clusterId())
-                .build();
+        return HandshakePolicy.ofThisRelease().setClusterId(clusterId()).build();
     }
 
     @Override
     public Failure checkCluster(String address, Handshake remote) {
         long clusterId = remote.getClusterId();
-        if (HandshakePolicy.otherProtocol(remote) != null) {
+        if (HandshakePolicy.otherRelease(remote) != null) {
             return null;
         }
         if (clusterId != 0 && remote.getRefused().isEmpty()) {

@@ -49,10 +49,7 @@ final class EncryptionDetector extends ByteToMessageDecoder {
     /** Without encryption. A client that uses TLS recognizes that this is not TLS. */
     private static void reject(ChannelHandlerContext context, String reason) {
         LOG.info("Rejecting the connection from {}: {}", context.channel().remoteAddress(), reason);
-        Handshake refusal = Handshake.newBuilder()
-                .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
-                .setRefused(reason)
-                .build();
+        Handshake refusal = HandshakePolicy.ofThisRelease().setRefused(reason).build();
         context.channel()
                 .writeAndFlush(
                         new Frame(0, Envelope.newBuilder().setHandshake(refusal).build()))

@@ -1,5 +1,6 @@
 package org.flotilladb.proto.netty;
 
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.MessageTransport;
 
@@ -10,12 +11,20 @@ public interface HandshakePolicy {
 
     /** The handshake that this side sends. */
     default Handshake own() {
-        return Handshake.newBuilder().setProtocolVersion(PROTOCOL_VERSION).build();
+        return ofThisRelease().build();
+    }
+
+    /** What each handshake says about the release of its sender. */
+    static Handshake.Builder ofThisRelease() {
+        return Handshake.newBuilder()
+                .setProtocolVersion(PROTOCOL_VERSION)
+                .setHighestVersion(ClusterVersion.HIGHEST)
+                .setPacesFrames(true);
     }
 
     /** Why this side rejects the other one, or null if it accepts it. */
     default String rejectionReason(Handshake remote) {
-        return otherProtocol(remote);
+        return otherRelease(remote);
     }
 
     /**
@@ -46,14 +55,26 @@ public interface HandshakePolicy {
     /** The other side has rejected this one. */
     default void rejectedBy(String address, Handshake rejection) {}
 
-    /** For requests to nodes of any cluster. It rejects only other protocol versions. Clients use {@link ClientHandshake}. */
+    /** For requests to nodes of any cluster. It rejects only {@linkplain #otherRelease other releases}. Clients use {@link ClientHandshake}. */
     HandshakePolicy CLIENT = new HandshakePolicy() {};
 
-    /** The error text if the other side has another protocol version, or null. */
-    static String otherProtocol(Handshake remote) {
-        return remote.getProtocolVersion() == PROTOCOL_VERSION
-                ? null
-                : "the other side speaks protocol version " + remote.getProtocolVersion() + ", this one "
-                        + PROTOCOL_VERSION + ": use the same version of Flotilla on both";
+    /** The error text if the other side has another protocol version or is too old, or null. Both sides show the text. */
+    static String otherRelease(Handshake remote) {
+        if (remote.getProtocolVersion() != PROTOCOL_VERSION) {
+            return "the other side speaks protocol version " + remote.getProtocolVersion() + ", this one "
+                    + PROTOCOL_VERSION + ": use the same version of Flotilla on both";
+        }
+        // A client of the oldest version names none. It paces its frames, unlike the clients that would overlook
+        // tables.
+        int version = remote.getHighestVersion();
+        if (version == 0 ? remote.getPacesFrames() : version >= ClusterVersion.OLDEST) {
+            return null;
+        }
+        return remote.getNodeId() == 0 && remote.getStoreId() == 0
+                ? "the client's release of Flotilla is too old: give it the release that the nodes run"
+                : "the node" + (remote.getAddress().isEmpty() ? "" : " at " + remote.getAddress())
+                        + " runs a release of Flotilla that is too old, with cluster version " + version
+                        + " instead of "
+                        + ClusterVersion.OLDEST + ": stop all nodes, and upgrade them together";
     }
 }

@@ -213,7 +213,7 @@ public final class NettyServer implements AutoCloseable {
         private AccessRights rights = AccessRights.ALL;
 
         private boolean waitsForMemory;
-        /** Null before the handshake, and if the other side is of an earlier release. */
+        /** Null before the handshake. */
         private FramePacer pacer;
 
         private boolean reportsProgress;
@@ -309,7 +309,7 @@ public final class NettyServer implements AutoCloseable {
 
         /** A request may wait while this node sends its entry to a follower, or forwards it, over a slow link. */
         private void reportProgressLater(ChannelHandlerContext context) {
-            if (pacer != null && !reportsProgress) {
+            if (!reportsProgress) {
                 reportsProgress = true;
                 context.executor().schedule(() -> reportProgress(context), REPORT_PROGRESS_MS, TimeUnit.MILLISECONDS);
             }
@@ -443,17 +443,12 @@ public final class NettyServer implements AutoCloseable {
             if (outcome.rejectionReason() != null) {
                 reject(
                         context,
-                        Handshake.newBuilder()
-                                .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
+                        HandshakePolicy.ofThisRelease()
                                 .setLogin(outcome.reply())
                                 .setRefused(outcome.rejectionReason()));
             } else if (outcome.rights() == null) {
                 // The other side is still unknown, so it learns nothing about the cluster.
-                send(
-                        context,
-                        Handshake.newBuilder()
-                                .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
-                                .setLogin(outcome.reply()));
+                send(context, HandshakePolicy.ofThisRelease().setLogin(outcome.reply()));
             } else {
                 rights = outcome.rights();
                 welcome(context, login.remote(), policy.own().toBuilder().setLogin(outcome.reply()));
@@ -490,11 +485,9 @@ public final class NettyServer implements AutoCloseable {
         }
 
         private void open(ChannelHandlerContext context, Handshake handshake, Handshake.Builder own) {
-            send(context, own.setPacesFrames(handshake.getPacesFrames()));
-            if (handshake.getPacesFrames()) {
-                pacer = FramePacer.ofServer();
-                context.pipeline().addBefore(context.name(), null, pacer);
-            }
+            send(context, own);
+            pacer = FramePacer.ofServer();
+            context.pipeline().addBefore(context.name(), null, pacer);
             handler = handler.forConnection(rights);
             remote = handshake;
             FrameCodec.welcome(context.pipeline());

@@ -46,7 +46,7 @@ final class ResponseReader extends FrameCodec.FrameReader {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        Handshake.Builder own = policy.own().toBuilder().setPacesFrames(true);
+        Handshake.Builder own = policy.own().toBuilder();
         send(context, login == null ? own : own.setLogin(login.first()));
         // The kernel accepts connections for a stopped process (SIGSTOP), but its handshake never arrives.
         context.executor().schedule(() -> giveUp(context), HANDSHAKE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
@@ -112,9 +112,7 @@ final class ResponseReader extends FrameCodec.FrameReader {
         isFinal = policy.isFinal(remote);
         FrameCodec.welcome(context.pipeline());
         context.pipeline().addFirst(new SilenceDetector(transport.nextId(), connection::isIdle, connection::heard));
-        if (remote.getPacesFrames()) {
-            context.pipeline().addBefore(context.name(), null, FramePacer.ofClient(connection::transferAdvanced));
-        }
+        context.pipeline().addBefore(context.name(), null, FramePacer.ofClient(connection::transferAdvanced));
         policy.welcomed(remote);
         connection.up(context.channel(), isFinal);
         if (isFinal) {

@@ -24,7 +24,7 @@ final class UnknownRequests {
             return null;
         }
         String message = "this node does not know the field " + field
-                + " of the request: it runs an older release of Flotilla than the sender and must be upgraded";
+                + " of the request: it runs another release of Flotilla than the sender. Upgrade the older one";
         return DeniedRequests.response(
                 request,
                 RegionError.newBuilder().setMessage(message).setUnknownRequest(UnknownRequest.getDefaultInstance()),

@@ -23,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.GetRequest;
-import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.ResponseHandler;
@@ -272,7 +271,7 @@ class BadInputTest {
         return frame(
                 0,
                 Envelope.newBuilder()
-                        .setHandshake(Handshake.newBuilder().setProtocolVersion(version))
+                        .setHandshake(HandshakePolicy.ofThisRelease().setProtocolVersion(version))
                         .build());
     }
 

@@ -156,10 +156,7 @@ class ClientHandshakeTest {
 
         @Override
         public Handshake own() {
-            return Handshake.newBuilder()
-                    .setProtocolVersion(PROTOCOL_VERSION)
-                    .setClusterId(clusterId.get())
-                    .build();
+            return HandshakePolicy.ofThisRelease().setClusterId(clusterId.get()).build();
         }
 
         @Override

@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -229,10 +230,7 @@ class NettyTransportTest {
     private static final class AsNode implements HandshakePolicy {
         @Override
         public Handshake own() {
-            return Handshake.newBuilder()
-                    .setProtocolVersion(PROTOCOL_VERSION)
-                    .setStoreId(7)
-                    .build();
+            return HandshakePolicy.ofThisRelease().setStoreId(7).build();
         }
 
         @Override
@@ -599,9 +597,7 @@ class NettyTransportTest {
             // When another connection has its response, the server has read as much from the first one as it accepts.
             ask(address(server), HELD, LONG_MS).get();
             assertTrue(many.getCount() > 100, "only " + many.getCount() + " requests were left unread");
-            for (int i = 1; i <= 200; i++) {
-                in.skipNBytes(in.readInt());
-            }
+            readResponses(out, in, 200);
             assertTrue(many.await(LONG_MS, TimeUnit.MILLISECONDS));
         }
     }
@@ -636,17 +632,45 @@ class NettyTransportTest {
                                 .setGet(GetResponse.newBuilder().setValue(large)))
                         .build());
             }
-            int full = 0;
-            for (int i = 1; i <= requests; i++) {
-                int length = in.readInt();
-                full += length > large.size() ? 1 : 0;
-                in.skipNBytes(length);
-            }
+            long full = readResponses(out, in, requests).stream()
+                    .filter(sizeBytes -> sizeBytes > large.size())
+                    .count();
             long bound = ResponseLimit.MAX_UNREAD_BYTES / large.size();
             // A frame has a few bytes more than its row.
             assertTrue(full >= bound - 1, "so many are held: " + full);
             assertTrue(full < requests, "all are held");
         }
+    }
+
+    /** Returns their sizes. Joins the pieces, and confirms each frame, as {@link FramePacer} expects it. */
+    private static List<Integer> readResponses(DataOutputStream out, DataInputStream in, int count) throws IOException {
+        long pieceId = -1;
+        long receiptId = -2;
+        List<Integer> sizes = new ArrayList<>();
+        long receivedBytes = 0;
+        int joinedBytes = 0;
+        while (sizes.size() < count) {
+            ByteBuffer frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+            long id = frame.getLong();
+            if (id == receiptId) {
+                continue;
+            }
+            receivedBytes += frame.limit();
+            out.write(ByteBuffer.allocate(21)
+                    .putInt(17)
+                    .putLong(receiptId)
+                    .putLong(receivedBytes)
+                    .array());
+            if (id != pieceId) {
+                sizes.add(frame.limit());
+            } else if (frame.getInt() > 0) {
+                joinedBytes += frame.remaining();
+            } else {
+                sizes.add(joinedBytes + frame.remaining());
+                joinedBytes = 0;
+            }
+        }
+        return sizes;
     }
 
     /** Sends requests like a client that does not read the responses. */

@@ -38,8 +38,8 @@ class UnknownRequestsTest {
                 .getRegionResponse();
         assertTrue(rejected.getError().hasUnknownRequest(), rejected::toString);
         assertEquals(
-                "this node does not know the field GetRequest.900 of the request: it runs an older release of Flotilla"
-                        + " than the sender and must be upgraded",
+                "this node does not know the field GetRequest.900 of the request: it runs another release of Flotilla"
+                        + " than the sender. Upgrade the older one",
                 rejected.getError().getMessage());
     }
 

@@ -4,7 +4,7 @@ package org.flotilladb.raft.tracker;
  * A leader's view of one peer's log, and the appends in flight to the peer. The peer has all entries up to {@code
  * match}; {@code next} is the next one to send.
  */
-public sealed class ReplicationProgress permits Progress {
+public final class ReplicationProgress {
     /** The replication states. */
     public enum State {
         /** The leader sends one append at a time until it finds the last matching entry. */

@@ -3,7 +3,6 @@ package org.flotilladb.region.client;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CompactStoreRequest;
 import org.flotilladb.proto.CompactStoreResponse;
 import org.flotilladb.proto.Envelope;
@@ -35,12 +34,6 @@ public final class CompactionClient {
      */
     public CompletableFuture<Long> compact(List<String> addresses) {
         return client.placement().timestamp().thenCompose(timestamp -> {
-            if (client.placement().clusterVersion() < ClusterVersion.COMPACTION) {
-                throw new ClientException(
-                        FailureKind.REFUSED,
-                        "The cluster cannot compact on request yet: upgrade all its nodes, or wait some seconds if they"
-                                + " have just started.");
-            }
             CompactStoreRequest.Builder step = CompactStoreRequest.newBuilder().setTimestamp(timestamp);
             return atAll(addresses, step.build())
                     .thenCompose(removed -> client.later(

@@ -281,7 +281,7 @@ final class LockAttempt {
                 .setWaitMs(waitMs)
                 .setReadsNewest(readsNewest)
                 .setIfPresent(kind == Kind.ROW_IF_PRESENT)
-                .setForUpdate(guardingThread != null && locks.owner() != null);
+                .setForUpdate(guardingThread != null);
         transaction.plans().forEach(lock::addPlanned);
         part.forEach(key -> lock.addKeys(ProtoBytes.wrap(key)));
         if (liveOwner != 0) {

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
@@ -117,8 +116,7 @@ final class LongTransaction {
         }
         Renewal begun = null;
         synchronized (transaction) {
-            boolean isPossible = client.placement().clusterVersion() >= ClusterVersion.RENEWED_STARTS;
-            if (renewal == null && isPossible && (pauseNs == 0 || client.nowNs() - pausedNs >= pauseNs)) {
+            if (renewal == null && (pauseNs == 0 || client.nowNs() - pausedNs >= pauseNs)) {
                 begun = new Renewal(client.nowNs());
                 renewal = begun;
             }

@@ -87,7 +87,6 @@ public final class NewestReadStatement implements ReadView {
     public boolean beginRemotely(byte[] besideKey) {
         if (!transaction.readCommitted()
                 || client.environment().local() != null
-                || !transaction.client().servesNewest()
                 || Optimization.REMOTE_NEWEST_READS.isOff()) {
             return false;
         }

@@ -3,7 +3,6 @@ package org.flotilladb.region.client;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LeaseLimits;
 import org.flotilladb.proto.LockOwner;
@@ -45,9 +44,9 @@ final class ProcessLease {
         this.owner = LockOwner.newBuilder().setProcess(process).build();
     }
 
-    /** What the locks of a transaction carry, after it has joined the transactions. Null during the upgrade of a cluster. */
+    /** What the locks of a transaction carry, after it has joined the transactions. */
     LockOwner owner() {
-        return client.placement().clusterVersion() >= ClusterVersion.LASTING_LOCKS ? owner : null;
+        return owner;
     }
 
     /** Called before a lock request, because the process may be paused as soon as it has the lock. */
@@ -58,9 +57,6 @@ final class ProcessLease {
     }
 
     void renew() {
-        if (owner() == null) {
-            return;
-        }
         long nowNs = client.nowNs();
         RenewLeaseRequest.Builder renewal = RenewLeaseRequest.newBuilder().setProcess(process);
         synchronized (this) {

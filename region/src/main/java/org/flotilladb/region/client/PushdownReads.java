@@ -4,7 +4,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.region.client.common.ProtoBytes;
@@ -38,18 +37,12 @@ public final class PushdownReads {
      * with a node sends none, because it reads its own replicas.
      */
     public static boolean arePossible(Transaction transaction, byte[] start, byte[] end) {
-        return !transaction.newest().isOn() && canSend(transaction, ClusterVersion.STORE_EVALUATION, start, end);
+        return !transaction.newest().isOn() && canScanWithReferenced(transaction, start, end);
     }
 
     /** Like {@link #arePossible}, for {@link #scanWithReferenced}, which can also read the newest versions. */
     public static boolean canScanWithReferenced(Transaction transaction, byte[] start, byte[] end) {
-        int version = transaction.newest().isOn() ? ClusterVersion.READS_BY_STORE : ClusterVersion.STORE_EVALUATION;
-        return canSend(transaction, version, start, end);
-    }
-
-    private static boolean canSend(Transaction transaction, int clusterVersion, byte[] start, byte[] end) {
         return !transaction.client().hasLocalNode()
-                && transaction.client().placement().clusterVersion() >= clusterVersion
                 && (transaction.buffer().isEmpty()
                         || !transaction.buffer().scan(start, end, false).next());
     }

@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Claim;
 import org.flotilladb.proto.ClaimResult;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.LockKeysResponse;
@@ -53,10 +52,6 @@ public final class RowClaim {
         this.resumeKey = template.getStart();
         this.isForUpdate = isForUpdate;
         this.statement = locks.claims().statement();
-    }
-
-    public static boolean isPossible(Transaction transaction) {
-        return transaction.client().placement().clusterVersion() >= ClusterVersion.CLAIMS;
     }
 
     /** Whether the Stores can find the candidates among these rows. They know neither the buffered writes nor the read set. */
@@ -110,7 +105,7 @@ public final class RowClaim {
                 .setClaim(template.toBuilder().setLimit(limit).setStart(resumeKey))
                 .setForUpdateTs(ts)
                 .setReadsNewest(locks.readsNewest())
-                .setForUpdate(isForUpdate && locks.owner() != null);
+                .setForUpdate(isForUpdate);
         RegionRequest.Builder request = RegionRequest.newBuilder()
                 .setContext(LockResolver.context(running))
                 .setLockKeys(lock)

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.region.client.buffer.TransactionMemory;
@@ -146,15 +145,6 @@ public final class TransactionClient implements Scheduler.Resumable {
     /** The monotonic clock of this process. */
     public long nowNs() {
         return regionClient.nowNs();
-    }
-
-    /**
-     * Whether this client can read the newest versions at any replica: a replica in this process, or nodes that all
-     * support such requests.
-     */
-    public boolean servesNewest() {
-        return regionClient.environment().local() != null
-                || placement().clusterVersion() >= ClusterVersion.NEWEST_READS;
     }
 
     public boolean hasLocalNode() {

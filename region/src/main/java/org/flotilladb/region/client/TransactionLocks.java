@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.LockKeysRequest;
@@ -56,7 +55,7 @@ final class TransactionLocks {
     /** The request that the caller waits for, or null. */
     private volatile LockAttempt pending;
 
-    /** Null before the first request, and during the upgrade of a cluster. */
+    /** Null before the first request. */
     private volatile LockOwner owner;
 
     /** Whether the transaction was large at its last heartbeat. */
@@ -119,7 +118,7 @@ final class TransactionLocks {
 
     /** Whether a lock may return a row that is newer than the timestamp of its request. */
     boolean readsNewest() {
-        return transaction.readCommitted() && client.placement().clusterVersion() >= ClusterVersion.LOCKING_READS;
+        return transaction.readCommitted();
     }
 
     /** See {@link Transaction#lockNew}. */
@@ -191,11 +190,9 @@ final class TransactionLocks {
     }
 
     LockKeysRequest.Builder newRequest() {
-        LockKeysRequest.Builder request = LockKeysRequest.newBuilder();
-        if (owner != null) {
-            request.setOwner(owner);
-        }
-        return request.setPrimary(ProtoBytes.wrap(primary))
+        return LockKeysRequest.newBuilder()
+                .setOwner(owner)
+                .setPrimary(ProtoBytes.wrap(primary))
                 .setStartTs(transaction.startTs())
                 .setRenewedTs(transaction.timestamps().renewedTs())
                 .setTtlMs(client.settings().lockTtlMs(isLarge));
@@ -381,7 +378,7 @@ final class TransactionLocks {
                 client.router().deadlineNs(),
                 group -> {
                     UnlockKeysRequest.Builder request =
-                            UnlockKeysRequest.newBuilder().setStartTs(startTs).setRevokes(isAbandoned && owner != null);
+                            UnlockKeysRequest.newBuilder().setStartTs(startTs).setRevokes(isAbandoned);
                     if (onlyTheseKeys) {
                         group.forEach(key -> request.addKeys(ProtoBytes.wrap(key)));
                     }

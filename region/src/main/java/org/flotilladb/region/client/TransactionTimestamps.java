@@ -2,7 +2,6 @@ package org.flotilladb.region.client;
 
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.Optimization;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.buffer.SchemaVersions;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.read.LateStatement;
@@ -228,9 +227,7 @@ final class TransactionTimestamps {
 
     /** See {@link Transaction#deferTimestamp}. */
     CompletableFuture<Void> defer(boolean readsEarly) {
-        boolean readsLate = regions.placement().clusterVersion() >= ClusterVersion.LATE_READS;
-        if ((!transaction.readCommitted() && !readsLate)
-                || regions.placement().lateTimestampNode() == null
+        if (regions.placement().lateTimestampNode() == null
                 || tryReadTs() > 0
                 || Optimization.LATE_TIMESTAMPS.isOff()) {
             return CompletableFuture.completedFuture(null);

@@ -9,7 +9,7 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.region.client.read.ChangeReader;
 
-/** Reads and keeps the history of a cluster. The requests need {@code ClusterVersion.HISTORY}. Thread-safe. */
+/** Reads and keeps the history of a cluster. Thread-safe. */
 public final class VersionHistory {
     private final TransactionClient client;
 

@@ -166,8 +166,8 @@ public final class RaftGroup {
                 .eagerCommit(false)
                 .commitStep(FOLLOWER_APPLY_ENTRIES)
                 .asyncStorageWrites(true)
-                .restAfterTicks(settings.rest().afterTicks())
-                .restWithout(machine::outOfReach)
+                .hibernateAfterTicks(settings.rest().afterTicks())
+                .hibernateWithout(machine::outOfReach)
                 .randomTerms(machine::allowsRandomTerms)
                 .seed(seed)
                 .build();
@@ -269,7 +269,7 @@ public final class RaftGroup {
 
     /** Whether the group is hibernated and needs no ticks. */
     public boolean isResting() {
-        return node.isResting();
+        return node.isHibernated();
     }
 
     /**
@@ -282,7 +282,7 @@ public final class RaftGroup {
 
     /** On a hibernated leader: checks whether the followers are hibernated, too. */
     public void checkRest(long nowNs) {
-        node.checkRest(nowNs);
+        node.checkHibernation(nowNs);
     }
 
     // ---- the steps of a round ----------------------------------------------------------------------------------

@@ -29,7 +29,7 @@ public final class RaftMessageCodec {
                 .setRejectHint(m.rejectHint())
                 .setSentNs(m.sentNs())
                 .setPromiseNs(m.promiseNs())
-                .setTransferMark(m.transferMark())
+                .setTransferMark(m.transferFlag())
                 .setPriority(m.priority());
         if (m.context().length > 0) {
             builder.setContext(UnsafeByteOperations.unsafeWrap(m.context()));
@@ -67,7 +67,7 @@ public final class RaftMessageCodec {
                 .reject(m.getReject(), m.getRejectHint())
                 .context(m.getContext().toByteArray())
                 .lease(m.getSentNs(), m.getPromiseNs())
-                .transferMark(m.getTransferMark())
+                .transferFlag(m.getTransferMark())
                 .priority(m.getPriority())
                 .replicaLease(m.hasReplicaLease() ? lease(m.getReplicaLease()) : null)
                 .snapshot(m.hasSnapshot() ? snapshot(m.getSnapshot()) : null)

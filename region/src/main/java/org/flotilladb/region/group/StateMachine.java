@@ -56,7 +56,7 @@ public interface StateMachine {
         return false;
     }
 
-    /** Whether all peers know that terms may rise by a random step. */
+    /** Whether terms rise by a random step, so that a disk that was set back uses none of them again. */
     default boolean allowsRandomTerms() {
         return false;
     }

@@ -6,7 +6,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.flotilladb.proto.CancelOperatorResponse;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ListRegionsRequest;
 import org.flotilladb.proto.ListRegionsResponse;
 import org.flotilladb.proto.ListStoresResponse;
@@ -168,11 +167,9 @@ final class AdminRequestHandler {
     }
 
     private List<String> chosenSettings() {
-        return state.clusterVersion() < ClusterVersion.BACKUP_RUNS
-                ? List.of()
-                : state.settings().getAllFields().keySet().stream()
-                        .map(FieldDescriptor::getName)
-                        .toList();
+        return state.settings().getAllFields().keySet().stream()
+                .map(FieldDescriptor::getName)
+                .toList();
     }
 
     private Stream<FieldDescriptor> aboveClusterVersion(PlacementSettings settings) {

@@ -3,7 +3,6 @@ package org.flotilladb.region.placement;
 import java.util.List;
 import org.flotilladb.proto.ClusterApplicant;
 import org.flotilladb.proto.ClusterInit;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.Region;
@@ -34,7 +33,7 @@ public final class ClusterBootstrap {
 
     /** The initial state of a cluster whose founders have found each other by discovery.
      *
-     * @param version the highest one that all applicants know; 0 if one of them does not tell
+     * @param version the highest one that all applicants know
      */
     public static ClusterInit of(List<ClusterApplicant> founders, int version, RandomSource random) {
         return init(founders.stream().map(ClusterApplicant::getAddress).toList(), random)
@@ -49,7 +48,7 @@ public final class ClusterBootstrap {
                 .apply(
                         PlacementEntry.newBuilder()
                                 .setInit(init)
-                                .setClusterVersion(Math.max(init.getFirstVersion(), ClusterVersion.DISCOVERY))
+                                .setClusterVersion(init.getFirstVersion())
                                 .build(),
                         batch);
     }

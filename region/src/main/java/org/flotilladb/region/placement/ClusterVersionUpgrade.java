@@ -1,6 +1,7 @@
 package org.flotilladb.region.placement;
 
 import java.util.TreeMap;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
@@ -8,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the version of the cluster, see {@link org.flotilladb.proto.ClusterVersion}, and rejects Stores that do not know it. Only the
+ * Raises the version of the cluster, see {@link ClusterVersion}, and rejects Stores that do not know it. Only the
  * leader of the Placement Driver uses it, in the loop.
  *
  * <p>A Store that is gone or removed does not count, any other one does, also while it is down: it may return with the old
@@ -44,7 +45,7 @@ final class ClusterVersionUpgrade {
 
     /** Returns the error if a Store is too old for the cluster version, or null. */
     String rejects(int highestVersion) {
-        int version = Math.max(state.clusterVersion(), proposed);
+        int version = Math.max(ClusterVersion.OLDEST, Math.max(state.clusterVersion(), proposed));
         return highestVersion >= version
                 ? null
                 : "this node runs an older release of Flotilla, which knows cluster version " + highestVersion

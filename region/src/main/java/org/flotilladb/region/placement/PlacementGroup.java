@@ -385,6 +385,16 @@ public final class PlacementGroup implements StateMachine {
         }
         if (readyTerm != term && group.applied() >= group.node().termStartIndex()) {
             readyTerm = term;
+            if (state.init() != null && state.clusterVersion() < ClusterVersion.OLDEST) {
+                // No Store needs to report, because the handshake admits none that knows less. This entry precedes all
+                // that need it.
+                propose(
+                        PlacementEntry.newBuilder()
+                                .setClusterVersion(ClusterVersion.OLDEST)
+                                .build(),
+                        () -> {},
+                        error -> {});
+            }
             timestamps.lead(failPoints.hit("timestamp-bound-forgotten") ? 0 : state.timestampBound());
             leader.begin(term);
             safePoints.begin();
@@ -414,13 +424,13 @@ public final class PlacementGroup implements StateMachine {
     /** A founder may die before it reports to the new cluster, which would then lack its features until that one is replaced. */
     private int versionOfFounders() {
         return founderVersions.size() < nodeAddresses.size() - 1
-                ? ClusterVersion.INITIAL
+                ? ClusterVersion.OLDEST
                 : founderVersions.values().stream().reduce(highestVersion, Math::min);
     }
 
     @Override
     public boolean allowsRandomTerms() {
-        return state.clusterVersion() >= ClusterVersion.RANDOM_TERMS && !failPoints.hit("terms-repeat");
+        return !failPoints.hit("terms-repeat");
     }
 
     /** Called with each tick of the Store, on every peer. */

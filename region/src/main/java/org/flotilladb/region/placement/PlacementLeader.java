@@ -118,7 +118,6 @@ final class PlacementLeader {
     void follow() {
         if (leads) {
             engine.policy(PlacementPolicy.of(state.settings()));
-            engine.clusterVersion(state.clusterVersion());
             // Adding the initial Stores does not change the version.
             boolean others = state.stores().version() != knownStores
                     || state.stores().records().size() != knownRecords;

@@ -65,7 +65,7 @@ final class PlacementState {
         catalogEpoch = number(state, "catalog-epoch", 1);
         safePoint = number(state, "safe-point", 0);
         closedSafePoint = number(state, "closed-safe-point", 0);
-        clusterVersion = (int) number(state, "cluster-version", ClusterVersion.INITIAL);
+        clusterVersion = (int) number(state, "cluster-version", 0);
         try {
             byte[] stored = state.get(Family.META, key("init"));
             init = stored == null ? null : ClusterInit.parseFrom(stored);
@@ -191,14 +191,10 @@ final class PlacementState {
 
     /** The complete state. */
     PlacementSnapshot snapshot() {
-        PlacementSnapshot.Builder snapshot = PlacementSnapshot.newBuilder();
-        if (clusterVersion >= ClusterVersion.LASTING_LOCKS) {
-            snapshot.setRevoked(revoked);
-        }
-        if (clusterVersion >= ClusterVersion.HISTORY) {
-            snapshot.setHistory(history);
-        }
-        return snapshot.setInit(init)
+        return PlacementSnapshot.newBuilder()
+                .setRevoked(revoked)
+                .setHistory(history)
+                .setInit(init)
                 .setTimestampBound(timestampBound)
                 .setNextId(nextId)
                 .setCatalogEpoch(catalogEpoch)
@@ -266,7 +262,7 @@ final class PlacementState {
         catalogEpoch += by;
     }
 
-    /** See {@link ClusterVersion}. Thread-safe. */
+    /** As it is stored: below {@link ClusterVersion#OLDEST} until a leader has raised it. Thread-safe. */
     int clusterVersion() {
         return clusterVersion;
     }

@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
@@ -124,9 +123,9 @@ final class TimestampService {
         }
         extensionProposed = true;
         PlacementEntry.Builder entry = PlacementEntry.newBuilder().setTimestampBound(oracle.nextBound());
-        long offsetMs = state.clusterVersion() >= ClusterVersion.CLOCK_OFFSET ? oracle.align() : 0;
+        long offsetMs = oracle.align();
         boolean isExact = oracle.followsClock() && offsetMs == state.history().getClockOffsetMs();
-        if (!isExact && state.clusterVersion() >= ClusterVersion.HISTORY) {
+        if (!isExact) {
             entry.setClockWrongUntil(entry.getTimestampBound()).setClockOffsetMs(offsetMs);
         }
         log.propose(

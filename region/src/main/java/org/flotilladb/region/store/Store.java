@@ -171,16 +171,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         incoming = new IncomingSnapshots(
-                settings.members(),
-                data,
-                clock,
-                background,
-                transport,
-                loop,
-                settings.failPoints(),
-                cluster::clusterVersion);
-        LockAuthority lockAuthority = new LockAuthority(
-                cluster::askLeader, cluster::clusterVersion, leases, loop::submit, settings.failPoints());
+                settings.members(), data, clock, background, transport, loop, settings.failPoints());
+        LockAuthority lockAuthority =
+                new LockAuthority(cluster::askLeader, leases, loop::submit, settings.failPoints());
         regions = new ReplicaRegistry(
                 resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round, this::watch);
         groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
@@ -425,8 +418,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     /** Requests a replica lease, because a local read found none. */
     private void wantLease(ReplicaReads reads) {
-        boolean allowed = cluster.clusterVersion() >= ClusterVersion.REPLICA_READS;
-        if (allowed && !settings.isWitness() && loop.queued() < settings.maxQueued()) {
+        if (!settings.isWitness() && loop.queued() < settings.maxQueued()) {
             loop.submit(() -> {
                 RegionPeer peer = regions.get(reads.region().getId());
                 if (peer != null && peer.reads() == reads && !peer.removed()) {
@@ -562,9 +554,13 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             ClusterRecord.write(resources.data(), now);
         }
         cluster.setKnown(now);
+        if (known != null && known.getClusterVersion() < ClusterVersion.OLDEST) {
+            // The raised version keeps the release that has written these data from opening them again.
+            resources.data().sync();
+        }
         groups.openRegions(now.getInit());
         if (known == null) {
-            // A new cluster has its version when all founders have registered, and its first locks depend on that.
+            // A new cluster has its highest version when all founders have registered.
             loop.submit(cluster::register);
         }
     }

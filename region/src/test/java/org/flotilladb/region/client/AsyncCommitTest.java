@@ -12,19 +12,22 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.store.common.StoreCounter;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client of an async commit: when it uses the protocol, and what it reports after failures. */
+@Isolated
 class AsyncCommitTest {
     private VirtualStore cluster = new VirtualStore();
     private TransactionClient client = cluster.client();
@@ -55,9 +58,8 @@ class AsyncCommitTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 7, 0", "false, 7, 0", "true, 8, 1", "false, 8, 1"})
-    void keyThatIsOnlyLockedNeedsItsClusterVersion(boolean shared, int clusterVersion, int asyncCommits) {
-        useVersion(clusterVersion);
+    @ValueSource(booleans = {true, false})
+    void keyThatIsOnlyLockedTakesPart(boolean shared) {
         Transaction transaction = writeBoth(client.begin(false));
         if (shared) {
             transaction.lockShared(bytes("k"));
@@ -65,23 +67,14 @@ class AsyncCommitTest {
             cluster.done(transaction.lock(bytes("k"), 1000));
         }
         cluster.done(transaction.commit());
-        assertEquals(asyncCommits, client.asyncCommits());
+        assertEquals(1, client.asyncCommits());
         assertEquals(List.of("new", "new"), readBoth());
     }
 
-    @Test
-    void clientSendsNoNewFieldsBelowTheClusterVersion() {
-        useVersion(ClusterVersion.ASYNC_COMMIT - 1);
-        cluster.done(writeBoth(client.begin(false)).commit());
-        assertEquals(1, client.twoPhaseCommits());
-        assertTrue(cluster.requests.stream()
-                .noneMatch(request -> request.getPrewrite().getAsyncCommit()));
-    }
-
     @ParameterizedTest
-    @CsvSource({"7, PREWRITE PREWRITE COMMIT COMMIT", "8, PREWRITE COMMIT"})
-    void commitSendsTwoRequestsToEachRegionOrStore(int clusterVersion, String kinds) {
-        useVersion(clusterVersion);
+    @CsvSource({"false, PREWRITE PREWRITE COMMIT COMMIT", "true, PREWRITE COMMIT"})
+    void commitSendsTwoRequestsToEachRegionOrStore(boolean spansRegions, String kinds) {
+        Optimization.SPANNING_REQUESTS.setOff(!spansRegions);
         Transaction transaction = writeBoth(client.begin(false));
         transaction.delete(bytes("b"));
         cluster.requests.clear();
@@ -140,18 +133,18 @@ class AsyncCommitTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void clientCommitsIfOnlyTheResponsesOfPrewriteWereLost(int clusterVersion) {
-        useVersion(clusterVersion);
+    @ValueSource(booleans = {false, true})
+    void clientCommitsIfOnlyTheResponsesOfPrewriteWereLost(boolean spansRegions) {
+        Optimization.SPANNING_REQUESTS.setOff(!spansRegions);
         cluster.losesResponse = AsyncCommitTest::prewritesSecondary;
         cluster.done(writeBoth(client.begin(false)).commit());
         assertEquals(List.of("new", "new"), readBoth());
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void clientPreventsLostPrewriteBeforeItReportsFailure(int clusterVersion) {
-        useVersion(clusterVersion);
+    @ValueSource(booleans = {false, true})
+    void clientPreventsLostPrewriteBeforeItReportsFailure(boolean spansRegions) {
+        Optimization.SPANNING_REQUESTS.setOff(!spansRegions);
         cluster.losesRequest = AsyncCommitTest::prewritesSecondary;
         assertEquals(
                 FailureKind.CONFLICT, failureOf(writeBoth(client.begin(false)).commit()));
@@ -241,10 +234,9 @@ class AsyncCommitTest {
         assertTrue(transaction.commit().isDone());
     }
 
-    /** Below version 8, each Region gets a request of its own. */
-    private void useVersion(int clusterVersion) {
-        cluster = new VirtualStore(false, clusterVersion);
-        client = cluster.client();
+    @AfterEach
+    void spanRegionsAgain() {
+        Optimization.SPANNING_REQUESTS.setOff(false);
     }
 
     private void useRemoteClient() {
@@ -255,7 +247,7 @@ class AsyncCommitTest {
     }
 
     private void useEmbeddedClient() {
-        cluster = new VirtualStore(true, ClusterVersion.HIGHEST);
+        cluster = new VirtualStore(true);
         client = cluster.embeddedClient();
         // Loads both routes, and ends the hibernation of both Regions.
         cluster.done(writeBoth(client.begin(false)).commit());

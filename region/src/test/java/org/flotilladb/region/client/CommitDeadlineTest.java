@@ -25,22 +25,27 @@ class CommitDeadlineTest {
 
     @ParameterizedTest
     @CsvSource({
-        // number of written Regions; behavior of their Stores; expected failure
-        "1, no-leader, UNAVAILABLE",
-        "2, no-leader, UNAVAILABLE",
-        "1, not-sent, UNAVAILABLE",
-        "2, not-sent, UNAVAILABLE",
-        "1, lost, UNKNOWN_OUTCOME",
+        // number of written Regions; async commit; behavior of their Stores; expected failure
+        "1, false, no-leader, UNAVAILABLE",
+        "2, false, no-leader, UNAVAILABLE",
+        "1, false, not-sent, UNAVAILABLE",
+        "2, false, not-sent, UNAVAILABLE",
+        "1, false, lost, UNKNOWN_OUTCOME",
         // prewritten keys alone do not commit the transaction
-        "2, lost, UNAVAILABLE",
+        "2, false, lost, UNAVAILABLE",
         // a request in flight when the client was closed may have arrived
-        "1, closed, UNKNOWN_OUTCOME",
-        "2, closed, CLOSED",
+        "1, false, closed, UNKNOWN_OUTCOME",
+        "2, false, closed, CLOSED",
+        "2, true, no-leader, UNAVAILABLE",
+        "2, true, not-sent, UNAVAILABLE",
+        // the prewrites decide an async commit
+        "2, true, lost, UNKNOWN_OUTCOME",
+        "2, true, closed, UNKNOWN_OUTCOME",
     })
-    void commitEndsWithinTimeout(int regions, String stores, FailureKind expected) {
+    void commitEndsWithinTimeout(int regions, boolean isAsync, String stores, FailureKind expected) {
         UnresponsiveStores cluster = new UnresponsiveStores(stores);
         SimTime time = cluster.time;
-        TransactionClient client = cluster.client(TIMEOUT_MS);
+        TransactionClient client = cluster.client(TIMEOUT_MS, isAsync);
         Transaction transaction = client.begin(IsolationLevel.READ_COMMITTED);
         for (int i = 0; i < regions; i++) {
             transaction.put(new byte[] {(byte) ('a' + 10 * i)}, new byte[] {1});

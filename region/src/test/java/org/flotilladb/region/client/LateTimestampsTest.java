@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.common.ClientException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,16 +134,6 @@ class LateTimestampsTest {
             store.run(pauseMs);
             assertEquals(pauseMs == 0, begin().startTs() < between);
         }
-    }
-
-    @Test
-    void olderClusterReceivesNoLateRequest() {
-        store = new VirtualStore(false, ClusterVersion.LATE_TIMESTAMPS - 1);
-        client = store.client();
-        load();
-        Transaction transaction = client.begin(true);
-        store.done(transaction.deferTimestamp(true));
-        assertFalse(transaction.isUnconfirmed());
     }
 
     @ParameterizedTest

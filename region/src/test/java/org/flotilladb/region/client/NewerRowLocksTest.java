@@ -7,11 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.LockKeysResponse;
 import org.flotilladb.proto.MessageTransport.ResponseHandler;
-import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
@@ -22,18 +20,9 @@ class NewerRowLocksTest {
     private static final byte[] KEY = {1};
 
     private final List<RegionRequest> requests = new ArrayList<>();
-    private int clusterVersion = ClusterVersion.LOCKING_READS;
     private long newestTs;
 
     private final SmallCluster cluster = new SmallCluster() {
-        @Override
-        void placed(PlacementResponse answer, ResponseHandler handler) {
-            PlacementResponse.Builder versioned = answer.toBuilder();
-            if (answer.hasTimestamp()) {
-                versioned.getTimestampBuilder().setClusterVersion(clusterVersion);
-            }
-            super.placed(versioned.build(), handler);
-        }
 
         @Override
         void command(RegionRequest request, ResponseHandler handler) {
@@ -64,15 +53,6 @@ class NewerRowLocksTest {
         assertEquals(2, requests.size());
         assertEquals(newestTs, requests.get(1).getPrewrite().getMutations(0).getForUpdateTs());
         assertTrue(cluster.timestamps(1) >= newestTs + 1, "the next reader would miss the commit");
-    }
-
-    @Test
-    void olderClusterReceivesSecondLockRequest() {
-        clusterVersion = ClusterVersion.INITIAL;
-        update();
-
-        assertEquals(3, requests.size());
-        assertTrue(requests.stream().noneMatch(request -> request.getLockKeys().getReadsNewest()));
     }
 
     private void update() {

@@ -5,22 +5,36 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.TooOld;
 import org.flotilladb.region.client.OrphanedLockScanner.Left;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Clients fail during a commit over two Regions. The scan must find their orphaned locks without resolving them. */
+@Isolated
 class OrphanedLockScannerTest {
     private static final long MIN_AGE_MS = 60_000;
 
-    /** Each Region gets a request of its own, so that a client can end between them. */
-    private final VirtualStore cluster = new VirtualStore(false, ClusterVersion.ASYNC_LOCKS - 1);
+    private final VirtualStore cluster = new VirtualStore();
 
     private final TransactionClient client = cluster.client();
     private final OrphanedLockScanner finder = new OrphanedLockScanner(client);
+
+    /** So that a client can end between them. */
+    @BeforeEach
+    void sendRequestToEachRegion() {
+        Optimization.SPANNING_REQUESTS.setOff(true);
+    }
+
+    @AfterEach
+    void spanRegionsAgain() {
+        Optimization.SPANNING_REQUESTS.setOff(false);
+    }
 
     @Test
     void scanFindsLocksOfClientThatFailedBeforeCommit() {

@@ -55,9 +55,13 @@ abstract class SmallCluster implements MessageTransport {
     }
 
     TransactionClient client(long operationTimeoutMs) {
+        return client(operationTimeoutMs, true);
+    }
+
+    TransactionClient client(long operationTimeoutMs, boolean asyncCommit) {
         SimNode node = new SimNode(time, 0, 1, 0);
         return new TransactionClient(
-                new ClientSettings(List.of("s1"), operationTimeoutMs, 100, 100),
+                new ClientSettings(List.of("s1"), operationTimeoutMs, 100, 100).withAsyncCommit(asyncCommit),
                 new ClientEnvironment(node, node, new SeededRandom(2), this, null));
     }
 

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.ListLocksResponse;
@@ -62,15 +61,14 @@ final class VirtualStore {
     final List<RegionRequest> requests = new ArrayList<>();
 
     VirtualStore() {
-        this(false, ClusterVersion.HIGHEST);
+        this(false);
     }
 
     /** @param callerRuns whether a request runs the loop of the Store, as in an embedded database */
-    VirtualStore(boolean callerRuns, int clusterVersion) {
+    VirtualStore(boolean callerRuns) {
         SimNode node = new SimNode(time, 0, 1, 0);
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
-                        .withHighestVersion(clusterVersion)
                         .withFailPoints(FailPoints.of(name -> name.equals(storeBug)))
                         .withPlacement(PlacementSettings.newBuilder()
                                 .setRetentionMs(600_000)

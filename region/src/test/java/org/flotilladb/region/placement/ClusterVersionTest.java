@@ -15,11 +15,13 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.SetStoreStateRequest;
 import org.flotilladb.proto.StoreState;
+import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
@@ -29,13 +31,14 @@ import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.junit.jupiter.api.Test;
 
 /** Three Stores in virtual time, of releases that know different cluster versions. */
 class ClusterVersionTest {
-    private static final int OLD = ClusterVersion.INITIAL;
-    private static final int NEW = ClusterVersion.HIGHEST;
+    private static final int OLD = ClusterVersion.OLDEST;
+    private static final int NEW = ClusterVersion.HIGHEST + 1;
     private static final List<String> ADDRESSES = List.of("node1:7411", "node2:7411", "node3:7411");
 
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
@@ -82,6 +85,21 @@ class ClusterVersionTest {
             run(10);
             process.crash();
             transport.unregister(address());
+        }
+
+        /** As if an earlier commit had written the data. */
+        void storeVersion(int version) {
+            ClusterRecord.write(
+                    data,
+                    ClusterRecord.read(data).toBuilder()
+                            .setClusterVersion(version)
+                            .build());
+            KvBatch batch = data.batch();
+            PlacementState.restore(
+                    new PlacementState(data, ADDRESSES)
+                            .snapshot().toBuilder().setClusterVersion(version).build(),
+                    batch);
+            data.write(batch);
         }
 
         void restart(int highestVersion) {
@@ -161,7 +179,6 @@ class ClusterVersionTest {
         nodes.forEach(node -> assertEquals(NEW, node.store.clusterVersion(), "before the first response"));
     }
 
-    /** Otherwise the first statements of a new cluster would take blocks of keys, which do not rise across processes. */
     @Test
     void newClusterHasItsVersionSoonAfterItsFirstTimestamp() {
         start(NEW, NEW, NEW);
@@ -223,11 +240,30 @@ class ClusterVersionTest {
     }
 
     @Test
+    void storedVersionBelowTheOldestRisesAlthoughAStoreIsSilent() {
+        start(OLD, OLD, OLD);
+        await("all Stores know the cluster", () -> nodes.stream().allMatch(node -> node.store.storeId() != 0));
+        nodes.forEach(Node::stop);
+        nodes.forEach(node -> node.storeVersion(2));
+        nodes.removeLast();
+        nodes.forEach(node -> node.start(OLD));
+        run(1);
+        nodes.forEach(node ->
+                assertEquals(OLD, ClusterRecord.read(node.data).getClusterVersion(), "before the first election"));
+        PlacementResponse first = ask(PlacementRequest.newBuilder()
+                .setTimestamp(TimestampRequest.newBuilder().setCount(1)));
+        assertEquals(OLD, first.getTimestamp().getClusterVersion());
+    }
+
+    @Test
     void storeOfAnOlderReleaseDoesNotJoin() {
         start(NEW, NEW, NEW);
         awaitVersion(NEW);
         PlacementRequest.Builder join = PlacementRequest.newBuilder()
-                .setJoin(JoinRequest.newBuilder().setAddress("node4:7411").setToken(4));
+                .setJoin(JoinRequest.newBuilder()
+                        .setAddress("node4:7411")
+                        .setToken(4)
+                        .setHighestVersion(OLD));
         PlacementResponse answer = ask(join);
         assertTrue(answer.getError().getRefused(), answer::toString);
         assertTrue(answer.getError().getMessage().contains("an older release"), answer::toString);

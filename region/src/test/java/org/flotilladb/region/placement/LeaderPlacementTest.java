@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementSettings;
@@ -179,18 +178,6 @@ class LeaderPlacementTest {
         open(3, StoreRole.APPLICATION, 2);
         cluster.done(cluster.admin()
                 .set(PlacementSettings.newBuilder().setBalance(false).build()));
-        assertNoTransfers(10, follower().application);
-    }
-
-    @Test
-    void leadersStayWhileANodeRunsAnOlderRelease() {
-        open(
-                3,
-                StoreRole.APPLICATION,
-                2,
-                settings -> settings.nodeId() == 1
-                        ? settings.withHighestVersion(ClusterVersion.WRITE_SOURCES - 1)
-                        : settings);
         assertNoTransfers(10, follower().application);
     }
 

@@ -60,6 +60,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A cluster of one real node in virtual time. The test registers further Stores with its Placement Driver. */
 class PlacementGroupTest {
+    /** Above the random terms of the real leader. */
+    private static final long LATER_TERM = 1L << 40;
+
     private static final long UNRESPONSIVE_MS = 10_000;
     private static final String ADDRESS = "first:7411";
 
@@ -68,15 +71,13 @@ class PlacementGroupTest {
     private final KvStore data = new MemoryKvStore();
     private Store store;
     private long tokens;
-    private int highestVersion = ClusterVersion.INITIAL;
 
     @BeforeEach
     void open() {
         SimNode node = new SimNode(time, 0, 1, 0);
         LocalTransport transport = new LocalTransport(null);
         store = new Store(
-                StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, true)
-                        .withHighestVersion(highestVersion),
+                StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, true),
                 node,
                 node,
                 new SeededRandom(7),
@@ -124,7 +125,10 @@ class PlacementGroupTest {
 
     private PlacementRequest.Builder join(String address, long token) {
         return PlacementRequest.newBuilder()
-                .setJoin(JoinRequest.newBuilder().setAddress(address).setToken(token));
+                .setJoin(JoinRequest.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setAddress(address)
+                        .setToken(token));
     }
 
     private long joined(String address) {
@@ -135,13 +139,16 @@ class PlacementGroupTest {
 
     private PlacementRequest.Builder register(long storeId, String address) {
         return PlacementRequest.newBuilder()
-                .setRegisterStore(
-                        RegisterStoreRequest.newBuilder().setStoreId(storeId).setAddress(address));
+                .setRegisterStore(RegisterStoreRequest.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setStoreId(storeId)
+                        .setAddress(address));
     }
 
     private StoreHeartbeatResponse beat(long storeId, String address, long knownVersion) {
         return ask(PlacementRequest.newBuilder()
                         .setStoreHeartbeat(StoreHeartbeat.newBuilder()
+                                .setHighestVersion(ClusterVersion.HIGHEST)
                                 .setStoreId(storeId)
                                 .setAddress(address)
                                 .setKnownStoresVersion(knownVersion)))
@@ -151,8 +158,10 @@ class PlacementGroupTest {
     /** Whether a process receives the response that it is a duplicate of a Store. */
     private boolean isCopy(long storeId, long life) {
         return ask(PlacementRequest.newBuilder()
-                        .setStoreHeartbeat(
-                                StoreHeartbeat.newBuilder().setStoreId(storeId).setLife(life)))
+                        .setStoreHeartbeat(StoreHeartbeat.newBuilder()
+                                .setHighestVersion(ClusterVersion.HIGHEST)
+                                .setStoreId(storeId)
+                                .setLife(life)))
                 .getStoreHeartbeat()
                 .getCopy();
     }
@@ -195,7 +204,7 @@ class PlacementGroupTest {
                                 .addRegions(RegionHeartbeat.newBuilder()
                                         .setRegion(region)
                                         .setLeaderStoreId(store.storeId())
-                                        .setTerm(100))))
+                                        .setTerm(LATER_TERM))))
                 .getRegionHeartbeat()
                 .getInstructionsList();
     }
@@ -257,12 +266,16 @@ class PlacementGroupTest {
     @Test
     void initialMemberReceivesStoreOnlyBeforeRegistration() {
         run(1000);
-        PlacementRequest.Builder emptied =
-                PlacementRequest.newBuilder().setJoin(JoinRequest.newBuilder().setFounder(1));
+        PlacementRequest.Builder emptied = PlacementRequest.newBuilder()
+                .setJoin(JoinRequest.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setFounder(1));
         String why = refusal(emptied).getMessage();
         assertTrue(why.contains("give it its old directory back"), why);
-        PlacementRequest.Builder stranger =
-                PlacementRequest.newBuilder().setJoin(JoinRequest.newBuilder().setFounder(2));
+        PlacementRequest.Builder stranger = PlacementRequest.newBuilder()
+                .setJoin(JoinRequest.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setFounder(2));
         assertTrue(refusal(stranger).getMessage().contains("no member 2"), "an unknown initial member was accepted");
     }
 
@@ -362,7 +375,10 @@ class PlacementGroupTest {
         register.getRegisterStoreBuilder()
                 .addLabels(StoreLabel.newBuilder().setKey("zone").setValue("a"));
         PlacementRequest.Builder heartbeat = PlacementRequest.newBuilder()
-                .setStoreHeartbeat(StoreHeartbeat.newBuilder().setStoreId(id).setAddress("elsewhere:1"));
+                .setStoreHeartbeat(StoreHeartbeat.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setStoreId(id)
+                        .setAddress("elsewhere:1"));
         PlacementRequest.Builder any =
                 PlacementRequest.newBuilder().setClusterInfo(ClusterInfoRequest.getDefaultInstance());
         // In the event loop, so that the leader receives both before it applies either.
@@ -413,7 +429,10 @@ class PlacementGroupTest {
     void storeWithLostLogIsGone() {
         long id = joined("second:7411");
         ask(PlacementRequest.newBuilder()
-                .setStoreHeartbeat(StoreHeartbeat.newBuilder().setStoreId(id).setLogLost(true)));
+                .setStoreHeartbeat(StoreHeartbeat.newBuilder()
+                        .setHighestVersion(ClusterVersion.HIGHEST)
+                        .setStoreId(id)
+                        .setLogLost(true)));
         run(500);
         // The Store has no peers, so it is removed from the cluster.
         assertNotEquals(StoreState.STORE_UP, record(id).getState());
@@ -495,7 +514,7 @@ class PlacementGroupTest {
         assertEquals(1, instruction.getContext().getRegionId());
         assertEquals(region.getEpoch(), instruction.getContext().getEpoch());
         assertEquals(region.getPeers(0).getId(), instruction.getContext().getPeerId());
-        assertEquals(100, instruction.getContext().getTerm());
+        assertEquals(LATER_TERM, instruction.getContext().getTerm());
         assertEquals(
                 PeerChangeKind.ADD_LEARNER,
                 instruction.getChangePeers().getChanges(0).getKind());

@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.MessageTransport;
@@ -81,8 +80,7 @@ class IncomingSnapshotsTest {
             scheduler,
             transport,
             new EventLoop(scheduler, true, () -> {}, failure -> ends.add("failure: " + failure)),
-            FailPoints.OFF,
-            () -> ClusterVersion.HIGHEST);
+            FailPoints.OFF);
 
     @Test
     void snapshotAboveLimitFailsUntilAnotherCompletes() {

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RowProgram;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
@@ -26,8 +25,6 @@ import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A Store passes the rows of a scan to a program, within limits, and rejects invalid programs. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -184,22 +181,6 @@ class ProgramScanTest {
 
             assertNull(page.result());
             assertEquals(10, page.page().rows().size());
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {ClusterVersion.STORE_EVALUATION - 1, ClusterVersion.STORE_EVALUATION})
-    void clientSendsProgramsOnlyIfAllNodesKnowThem(int version) {
-        try (EmbeddedStore db = open(SETTINGS.withHighestVersion(version), 1)) {
-            TransactionClient remote = clientWithoutNode(db);
-            while (remote.placement().clusterVersion() < version
-                    && !Thread.currentThread().isInterrupted()) {
-                remote.placement().timestamp().join();
-            }
-
-            assertEquals(
-                    version == ClusterVersion.STORE_EVALUATION,
-                    PushdownReads.arePossible(remote.begin(false), number(0), END));
         }
     }
 }

@@ -24,7 +24,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.Context;
@@ -156,12 +155,7 @@ class RegionPeerTest {
                     context.readStates,
                     context.lockWaits,
                     new LockMemory(() -> 0),
-                    new LockAuthority(
-                            (request, answer) -> {},
-                            () -> ClusterVersion.HIGHEST,
-                            leases,
-                            Runnable::run,
-                            FailPoints.OFF),
+                    new LockAuthority((request, answer) -> {}, leases, Runnable::run, FailPoints.OFF),
                     null));
 
     private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {
@@ -350,10 +344,6 @@ class RegionPeerTest {
 
     /** A Store with one peer. */
     private final class OneRegion implements PeerHost, ClusterDirectory {
-        @Override
-        public int clusterVersion() {
-            return 0;
-        }
 
         @Override
         public void wroteWithoutLog(long regionId) {

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
@@ -32,10 +31,6 @@ class ReportsTest {
     private final List<PlacementResponse> responses = new ArrayList<>();
     private final RegionHeartbeatSender reports = new RegionHeartbeatSender(
             new RegionHeartbeatSender.Audience() {
-                @Override
-                public int clusterVersion() {
-                    return ClusterVersion.HIGHEST;
-                }
 
                 @Override
                 public long splitBytes() {

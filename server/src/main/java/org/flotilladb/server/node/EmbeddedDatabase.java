@@ -275,7 +275,7 @@ final class EmbeddedDatabase {
         }
     }
 
-    /** The first Region exists only after the election of the Placement Driver, and the cluster version after that. */
+    /** The first Region exists only after the election of the Placement Driver, and the highest cluster version after that. */
     private void electFirstLeaders() {
         Store first = stores.firstEntry().getValue();
         for (int polls = 0;

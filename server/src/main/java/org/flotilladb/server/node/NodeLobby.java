@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterApplicant;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.JoinRequest;
@@ -116,7 +115,7 @@ final class NodeLobby implements AutoCloseable {
             }
             JoinRequest join = request.toBuilder()
                     .setClusterId(found.init().getClusterId())
-                    .setDiscovered(found.clusterVersion() >= ClusterVersion.DISCOVERY)
+                    .setDiscovered(true)
                     .build();
             long leftMs = settings.timeoutMs() - elapsedMs();
             try {

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.KnownCluster;
@@ -100,7 +99,7 @@ final class NodeMembership {
         if (directory.storeId() != 0) {
             ClusterRecord.adopt(data, directory.storeId());
         }
-        separateCopy(data);
+        separateCopy();
         if (directory.storeId() != 0) {
             ClusterRecord.follow(data, directory.clusterId());
         } else if (ClusterRecord.read(data) == null && lobby != null) {
@@ -128,15 +127,8 @@ final class NodeMembership {
                 hash(known.getInit().getNodeAddressesList()));
     }
 
-    private void separateCopy(KvStore data) {
-        boolean isNewCopy = CopyIdentity.isNewCopy(directory, options.restores());
-        List<String> named = seeds(options.advertise(), isNewCopy ? namedNodes() : List.of());
-        if (isNewCopy && directory.copies().isEmpty() && CopyIdentity.namesMember(ClusterRecord.read(data), named)) {
-            try (NettyTransport transport = connectAsClient()) {
-                CopyIdentity.rejectOriginal(transport, named.subList(1, named.size()), placesOfCopies());
-            }
-        }
-        if (CopyIdentity.atStart(directory, options.restores(), ClusterRecord.read(data), named)) {
+    private void separateCopy() {
+        if (CopyIdentity.atStart(directory, options.restores())) {
             notice.accept(
                     "This directory now belongs to a copy of its cluster, and cannot return to the original. The copy"
                             + " serves when most of its directories have been started in the same way.");
@@ -249,9 +241,6 @@ final class NodeMembership {
                     + (isNew && options.join().isEmpty() ? ", which lacks this node's " + own + "," : "");
             JoinResponse joined = ClusterJoin.ask(
                     transport, scheduler, option, others, placesOfCopies(), request, options.joinTimeoutMs(), notice);
-            if (isNew && options.role() == StoreRole.WITNESS && joined.getClusterVersion() < ClusterVersion.WITNESSES) {
-                throw new NodeStartException("The cluster does not know witnesses yet: upgrade all its nodes first.");
-            }
             // An initial member that starts for the first time receives its Store later.
             if (isNew || !joined.getInit().getStoreIdsList().contains(joined.getStoreId())) {
                 StoreIdentity.keep(directory, ClusterRecord.join(data, joined));

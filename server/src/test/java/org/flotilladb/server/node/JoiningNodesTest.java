@@ -364,8 +364,7 @@ class JoiningNodesTest {
         HandshakePolicy stranger = new HandshakePolicy() {
             @Override
             public Handshake own() {
-                return Handshake.newBuilder()
-                        .setProtocolVersion(PROTOCOL_VERSION)
+                return HandshakePolicy.ofThisRelease()
                         .setClusterId(77)
                         .setStoreId(88)
                         .build();

@@ -27,7 +27,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.base.ReservedPorts;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.MessageTransport.Failure;
@@ -337,11 +336,7 @@ class ServerNodeTest {
     }
 
     private static Handshake.Builder as(int nodeId, List<String> peers) {
-        return Handshake.newBuilder()
-                .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
-                .setNodeId(nodeId)
-                .setHighestVersion(ClusterVersion.HIGHEST)
-                .setPeersHash(NodeMembership.hash(peers));
+        return HandshakePolicy.ofThisRelease().setNodeId(nodeId).setPeersHash(NodeMembership.hash(peers));
     }
 
     /** The Store registers some time after the start. Until then the node accepts an empty directory. */
@@ -362,11 +357,17 @@ class ServerNodeTest {
         assertRejected(responseTo(at, as(1, address).setStoreId(7).build()), "the directory of Store 7");
         assertRejected(responseTo(at, as(1, address).setClusterId(9).build()), "belongs to cluster 9");
         assertRejected(responseTo(at, as(1, List.of("127.0.0.1:1")).build()), "another --peers list");
+        Handshake.Builder old = as(0, address).setStoreId(7).setAddress("old:1");
         assertRejected(
-                responseTo(at, as(0, address).setStoreId(7).setHighestVersion(0).build()),
-                "an older release",
-                "cluster version 0",
-                "start it with the release that the other nodes run");
+                responseTo(at, old.setHighestVersion(9).build()),
+                "node at old:1",
+                "cluster version 9",
+                "upgrade them together");
+        assertRejected(
+                responseTo(at, old.clearHighestVersion().clearPacesFrames().build()), "cluster version 0");
+        Handshake.Builder unnamed = HandshakePolicy.ofThisRelease().clearHighestVersion();
+        assertEquals(null, responseTo(at, unnamed.build()), "a client of version 10 names no version");
+        assertRejected(responseTo(at, unnamed.clearPacesFrames().build()), "client's release of Flotilla is too old");
         assertRejected(
                 responseTo(at, as(0, address).setProtocolVersion(9).build()), "protocol version 9", "the same version");
         assertEquals(null, responseTo(at, HandshakePolicy.CLIENT.own()), "a client is welcome");

@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.processes;
 
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -15,6 +16,11 @@ import org.flotilladb.proto.Envelope;
  */
 public final class KillPoint {
     private static final int ID_BYTES = 8;
+
+    // See FramePacer in proto.
+    private static final long PIECE_ID = -1;
+    private static final long RECEIPT_ID = -2;
+    private static final int PIECE_HEADER_BYTES = ID_BYTES + Integer.BYTES;
 
     private final JavaProcess client;
     private final Predicate<Envelope> message;
@@ -35,7 +41,7 @@ public final class KillPoint {
         armed = true;
     }
 
-    /** Drops all later messages of this kind. */
+    /** Drops all later messages of this kind. They must be small enough to leave in one frame. */
     public synchronized void lose(Predicate<Envelope> messages) {
         lost = messages;
     }
@@ -54,6 +60,7 @@ public final class KillPoint {
      */
     void copy(InputStream from, OutputStream to) throws IOException {
         DataInputStream in = new DataInputStream(from);
+        ByteArrayOutputStream pieces = new ByteArrayOutputStream();
         while (true) {
             int length;
             try {
@@ -62,25 +69,38 @@ public final class KillPoint {
                 return;
             }
             byte[] frame = in.readNBytes(length);
-            if (frame.length < length || !pass(frame, to)) {
+            if (frame.length < length || !pass(frame, completedBy(frame, pieces), to)) {
                 return;
             }
         }
     }
 
-    /** Forwards one message at a time, so that no other message follows the last one. */
-    private synchronized boolean pass(byte[] frame, OutputStream to) throws IOException {
+    /** Returns the message that is complete with this frame, or null. */
+    private static Envelope completedBy(byte[] frame, ByteArrayOutputStream pieces) throws IOException {
+        ByteBuffer header = ByteBuffer.wrap(frame);
+        long id = header.getLong();
+        byte[] whole = frame;
+        if (id == PIECE_ID) {
+            pieces.write(frame, PIECE_HEADER_BYTES, frame.length - PIECE_HEADER_BYTES);
+            if (header.getInt() > 0) {
+                return null;
+            }
+            whole = pieces.toByteArray();
+            pieces.reset();
+        }
+        return id == RECEIPT_ID ? null : Envelope.parseFrom(ByteBuffer.wrap(whole, ID_BYTES, whole.length - ID_BYTES));
+    }
+
+    /** Forwards one frame at a time, so that no other message follows the last one. */
+    private synchronized boolean pass(byte[] frame, Envelope envelope, OutputStream to) throws IOException {
         if (dead) {
             return false;
         }
-        Envelope envelope = Envelope.parseFrom(ByteBuffer.wrap(frame, ID_BYTES, frame.length - ID_BYTES));
-        boolean last = armed && message.test(envelope);
-        if (last ? afterwards : !lost.test(envelope)) {
-            byte[] body = withoutPacing(envelope).toByteArray();
-            ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + ID_BYTES + body.length);
-            to.write(whole.putInt(ID_BYTES + body.length)
-                    .put(frame, 0, ID_BYTES)
-                    .put(body)
+        boolean last = armed && envelope != null && message.test(envelope);
+        if (last ? afterwards : envelope == null || !lost.test(envelope)) {
+            to.write(ByteBuffer.allocate(Integer.BYTES + frame.length)
+                    .putInt(frame.length)
+                    .put(frame)
                     .array());
         }
         if (last) {
@@ -89,14 +109,5 @@ public final class KillPoint {
             diedNs = System.nanoTime();
         }
         return !last;
-    }
-
-    /** A paced connection also has receipts and pieces of frames, which are no messages. */
-    private static Envelope withoutPacing(Envelope envelope) {
-        return envelope.hasHandshake()
-                ? envelope.toBuilder()
-                        .setHandshake(envelope.getHandshake().toBuilder().clearPacesFrames())
-                        .build()
-                : envelope;
     }
 }

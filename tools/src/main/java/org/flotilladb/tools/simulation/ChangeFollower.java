@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.ChangesRequest;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyChange;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.region.client.TransactionClient;
@@ -47,7 +46,7 @@ final class ChangeFollower {
     void start() {
         world.whileWorking(world.time()::schedule, () -> 20 + random.nextInt(250), () -> {
             SimClient client = random.pick(world.clients());
-            if (client.up() && client.client().placement().clusterVersion() >= ClusterVersion.HISTORY) {
+            if (client.up()) {
                 client.node().run(() -> step(client.client(), random.nextInt(6) == 0 ? earlier : copy));
             }
         });

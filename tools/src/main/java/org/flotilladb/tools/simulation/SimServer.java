@@ -102,7 +102,7 @@ final class SimServer {
         this.random = random;
         RandomSource release = random.fork("release");
         boolean beginsOld = initialMember && release.nextInt(16) == 0;
-        this.firstVersion = beginsOld ? release.nextInt(ClusterVersion.HIGHEST) : ClusterVersion.HIGHEST;
+        this.firstVersion = beginsOld ? ClusterVersion.OLDEST : ClusterVersion.HIGHEST;
         this.logs = new SimLogStore(world.faults());
         this.data = new SimKvStore(memory, world.faults());
         logs.observer(world.invariants().observer(id));

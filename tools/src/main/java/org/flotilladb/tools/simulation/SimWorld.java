@@ -161,7 +161,7 @@ final class SimWorld {
         if (random.fork("reads at replicas").nextInt(2) == 0) {
             history.onAcknowledged(this::readAtReplicas);
         }
-        lockJudge = new DeadlockOracle(time, history, faults, this::locksLast);
+        lockJudge = new DeadlockOracle(time, history, faults, kinds::isEmpty);
         mutexJudge = new MutexOracle(history, faults, !kinds.isEmpty());
         queueJudge = new QueueOracle(history, faults, !kinds.isEmpty());
         int initialMembers = joins ? nodes - 1 : nodes;
@@ -555,14 +555,6 @@ final class SimWorld {
     /** Ends the periodic comparison of the replicas. */
     void endComparisons() {
         calm = true;
-    }
-
-    /** A Store hands its locks over only when it has learned of the upgrade. */
-    private boolean locksLast() {
-        return kinds.isEmpty()
-                && servers.stream()
-                        .allMatch(server -> server.store() == null
-                                || server.store().clusterVersion() >= ClusterVersion.LASTING_LOCKS);
     }
 
     private void checkVersion(String from, Envelope message) {

@@ -24,7 +24,7 @@ public record ActivityQuestion(Topic topic, String user, boolean seesAll, long s
         TERMINATE
     }
 
-    /** No session has this id, so an instance of an earlier release ends none. */
+    /** No session has this id. */
     private static final long DROPPED_USER = Long.MIN_VALUE;
 
     /** Ends the sessions of a user that have a transaction. The others find the drop with their next statement. */

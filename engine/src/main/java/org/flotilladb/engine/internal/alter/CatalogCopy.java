@@ -6,16 +6,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.codec.TableParameter;
-import org.flotilladb.engine.internal.h2.StoredUser;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -59,15 +56,6 @@ final class CatalogCopy {
         return keys.subMap(prefix, true, KeyBytes.after(prefix), false);
     }
 
-    /** Returns the name of an administrator. */
-    Optional<String> administrator() {
-        return withPrefix(CatalogKeys.catalogRows(database)).values().stream()
-                .map(value -> StoredUser.of(new CatalogRow(value)))
-                .filter(user -> user != null && user.isAdmin())
-                .map(StoredUser::name)
-                .findFirst();
-    }
-
     /**
      * Returns the keys for a dry run. In them no table has a job, the next table gets {@code tableNumber}, and new indexes
      * get ids above {@code idsAbove}.
@@ -75,9 +63,6 @@ final class CatalogCopy {
     NavigableMap<byte[], byte[]> forDryRun(long tableNumber, long idsAbove) {
         NavigableMap<byte[], byte[]> copy = new TreeMap<>(keys);
         copy.putAll(changedTables(parameter -> parameter.withJob(0)));
-        if (!ReleaseBarrier.isForLayouts(get(ReleaseBarrier.key(database)))) {
-            copy.remove(ReleaseBarrier.key(database));
-        }
         copy.remove(CatalogKeys.announcement(database));
         copy.put(CatalogKeys.nextTable(database), StoredNumber.toBytes(tableNumber));
         copy.put(CatalogKeys.droppedIndexes(database), StoredNumber.toBytes(idsAbove));

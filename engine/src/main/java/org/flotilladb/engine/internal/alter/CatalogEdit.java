@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
-import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -57,10 +56,6 @@ public final class CatalogEdit implements AutoCloseable {
     void logChanges(List<Long> tables, long job) {
         fence(tables);
         new CatalogCopy(database.id(), transaction).rowsWithJob(tables, job).forEach(transaction::put);
-        if (job == 0 || !tables.isEmpty()) {
-            boolean hasLayouts = ReleaseBarrier.isForLayouts(transaction.get(ReleaseBarrier.key(database.id())));
-            ReleaseBarrier.write(transaction, database.id(), hasLayouts, job != 0);
-        }
     }
 
     /** Locks the record of a job. Later reads see everything that is committed now. */

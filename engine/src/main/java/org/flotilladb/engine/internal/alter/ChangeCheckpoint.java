@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.alter;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -10,19 +11,12 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.keyspace.KeyBytes;
-import org.h2.constraint.Constraint;
-import org.h2.util.HasSQL;
 
 /** The stored state of a schema change. Each of its transactions commits a new one. Not thread-safe. */
 final class ChangeCheckpoint {
 
-    private static final int FORMAT = 1;
-
-    /** Has the {@link #references}. A release that reads only the first format would commit them unchecked. */
-    private static final int FORMAT_WITH_REFERENCES = 2;
-
-    /** The same, for a new table whose indexes follow its rows. An earlier release would take them for complete. */
-    private static final int FORMAT_WITHOUT_ENTRIES = 3;
+    /** Format 1 lacks the references and the parents. Format 2 has the same fields as this one. */
+    private static final int FORMAT = 3;
 
     /** Checkpoints store the names. */
     enum Phase {
@@ -34,24 +28,8 @@ final class ChangeCheckpoint {
         FIND_PARENTS,
         /** The job processes the change logs, and then commits the new catalog. */
         CATCH_UP,
-        /** An earlier release has committed the new catalog, and has not yet checked the rows against its foreign keys. */
+        /** Only in format 1: the new catalog is committed, but the rows are not checked against its foreign keys. */
         VALIDATE
-    }
-
-    /**
-     * Identifies a foreign key during other DDL statements. A new name keeps its id, and a copy of its table or parent keeps its name.
-     *
-     * @param name with the schema
-     */
-    record ForeignKey(String name, long id) {
-        static ForeignKey of(Constraint constraint) {
-            return new ForeignKey(constraint.getSQL(HasSQL.DEFAULT_SQL_FLAGS), constraint.getId());
-        }
-
-        boolean matches(Constraint constraint) {
-            ForeignKey other = of(constraint);
-            return name.equals(other.name) || id == other.id;
-        }
     }
 
     /** The stored keys omit it, because a restored database may have another number. */
@@ -95,8 +73,8 @@ final class ChangeCheckpoint {
     /** The records of the sequences that the statement creates. They are in no key before the end. */
     List<byte[]> sequences = List.of();
 
-    /** The new foreign keys of a job that an earlier release has begun. Their parents have no change log. */
-    List<ForeignKey> foreignKeys = List.of();
+    /** Only in format 1: the job adds foreign keys whose parents have no change log, so it cannot go on. */
+    boolean hasUnloggedParents;
 
     /** See {@link ChangePlan#references}. */
     String references = "";
@@ -150,9 +128,7 @@ final class ChangeCheckpoint {
 
     byte[] toBytes() {
         RowWriter out = new RowWriter();
-        boolean lacksEntries = fillsNewTable() && (phase == Phase.COPY || phase == Phase.BUILD_INDEXES);
-        int format = lacksEntries ? FORMAT_WITHOUT_ENTRIES : references.isEmpty() ? FORMAT : FORMAT_WITH_REFERENCES;
-        out.number(format);
+        out.number(FORMAT);
         statement.write(out);
         List.of(sourceTable, newTable, idsAbove, allowsMainColumn ? 1L : 0L, rowsDone, queryRuns, highestIndex)
                 .forEach(out::number);
@@ -161,14 +137,10 @@ final class ChangeCheckpoint {
         writeKey(out, nextKey);
         write(out, hiddenPrefixes, prefix -> writeKey(out, prefix));
         write(out, sequences, out::block);
-        write(out, foreignKeys, key -> {
-            out.text(key.name());
-            out.number(key.id());
-        });
-        if (format != FORMAT) {
-            out.text(references);
-            write(out, parents, out::number);
-        }
+        // The empty list of format 1's foreign keys.
+        out.number(0);
+        out.text(references);
+        write(out, parents, out::number);
         return out.toBytes();
     }
 
@@ -176,7 +148,7 @@ final class ChangeCheckpoint {
     static ChangeCheckpoint of(long database, byte[] stored) {
         RowReader in = new RowReader(stored);
         long format = in.number();
-        if (format < FORMAT || format > FORMAT_WITHOUT_ENTRIES) {
+        if (format < 1 || format > FORMAT) {
             return null;
         }
         ChangeCheckpoint state = new ChangeCheckpoint(database, JobStatement.read(in));
@@ -193,8 +165,9 @@ final class ChangeCheckpoint {
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
         state.mayKeepRows = !state.fillsNewTable();
         state.sequences = read(in, in::block);
-        state.foreignKeys = read(in, () -> new ForeignKey(in.text(), in.number()));
-        if (format != FORMAT) {
+        state.hasUnloggedParents =
+                !read(in, () -> Map.entry(in.text(), in.number())).isEmpty();
+        if (format > 1) {
             state.references = in.text();
             state.parents = read(in, in::number);
         }

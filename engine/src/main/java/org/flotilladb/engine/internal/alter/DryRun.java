@@ -52,12 +52,23 @@ final class DryRun implements AutoCloseable {
 
     /** @param reader reads the catalog */
     DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
-        this(real, reader, state, false);
-    }
-
-    /** Opens a dry run as an administrator. The job's user may have lost its rights, its schema or its account. */
-    static DryRun forUndo(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
-        return new DryRun(real, reader, state, true);
+        this.databaseId = real.id();
+        this.catalog = new CatalogCopy(databaseId, reader);
+        this.space = new ScratchKeySpace(
+                real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove), state.mayKeepRows);
+        this.watcher = new StatementWatcher(state.allowsMainColumn);
+        this.database = real.openOn(space, state.statement.urlSettings());
+        boolean isOpen = false;
+        try {
+            database.lobs().cleaner().close();
+            this.session = database.connectToAccount(state.statement.user());
+            state.statement.applyTo(h2());
+            isOpen = true;
+        } finally {
+            if (!isOpen) {
+                database.close();
+            }
+        }
     }
 
     /**
@@ -72,41 +83,12 @@ final class DryRun implements AutoCloseable {
         return run;
     }
 
-    private DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state, boolean undoes)
-            throws SQLException {
-        this.databaseId = real.id();
-        this.catalog = new CatalogCopy(databaseId, reader);
-        this.space = new ScratchKeySpace(
-                real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove), state.mayKeepRows);
-        this.watcher = new StatementWatcher(state.allowsMainColumn);
-        this.database = real.openOn(space, state.statement.urlSettings());
-        boolean isOpen = false;
-        try {
-            database.lobs().cleaner().close();
-            String user = state.statement.user();
-            this.session =
-                    database.connectToAccount(undoes ? catalog.administrator().orElse(user) : user);
-            if (!undoes) {
-                state.statement.applyTo(h2());
-            }
-            isOpen = true;
-        } finally {
-            if (!isOpen) {
-                database.close();
-            }
-        }
-    }
-
     SessionLocal h2() {
         try {
             return (SessionLocal) ((JdbcConnection) session.connection()).getSession();
         } catch (SQLException e) {
             throw DbException.convert(e);
         }
-    }
-
-    CatalogCopy catalog() {
-        return catalog;
     }
 
     StatementWatcher watcher() {

@@ -123,7 +123,6 @@ public final class OnlineChanges {
     }
 
     private void prepare(ChangeCheckpoint state, KeyTransaction reader) {
-        state.mayKeepRows = database.keySpace().allowsRowLayouts();
         state.newTable = reserveTable(database);
         state.idsAbove = new CatalogCopy(database.id(), reader).reserveIds();
     }

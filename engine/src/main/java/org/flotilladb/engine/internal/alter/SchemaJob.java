@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.base.FailureKind;
@@ -16,7 +15,6 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.message.DbException;
 import org.h2.result.SearchRow;
-import org.h2.util.HasSQL;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,12 +109,13 @@ final class SchemaJob {
     private void advance() throws SQLException {
         job.checkRunning();
         if (batches.state().phase == ChangeCheckpoint.Phase.VALIDATE) {
-            validateForeignKeys();
-            job.finish();
-            return;
+            throw new KeySpaceException(
+                    FailureKind.REFUSED,
+                    "The statement of job " + job.id() + " has taken effect, but an upgrade has"
+                            + " interrupted the check of its foreign keys: run FLOTILLA_CHECK(), and correct the rows without a parent.");
         }
-        if (!batches.state().foreignKeys.isEmpty()) {
-            logParents();
+        if (batches.state().hasUnloggedParents) {
+            throw refused("an upgrade has interrupted it");
         }
         if (batches.state().sourceTable == 0 && batches.state().phase == ChangeCheckpoint.Phase.COPY) {
             runQuery();
@@ -130,42 +129,6 @@ final class SchemaJob {
             }
             copy.catchUp();
             switchCatalog(copy::finish);
-        }
-    }
-
-    /** Gives a job of an earlier release the change logs of its parents, so that it checks its foreign keys in time. */
-    private void logParents() throws SQLException {
-        try (CatalogEdit edit = new CatalogEdit(database, LOCK_TIMEOUT_MS);
-                ChangePlan plan = plan(edit.transaction())) {
-            ChangeCheckpoint next = batches.state().copy();
-            next.foreignKeys = List.of();
-            next.references = plan.references();
-            next.parents = plan.parents();
-            if (next.phase != ChangeCheckpoint.Phase.COPY) {
-                next.endRows();
-            }
-            edit.logChanges(next.parents, job.id());
-            edit.lockJob(job.id());
-            job.save(edit.transaction(), next.toBytes());
-            edit.commit();
-        }
-        batches.load();
-    }
-
-    private void validateForeignKeys() throws SQLException {
-        try {
-            new ForeignKeyValidation(database, batches, job).run();
-        } catch (DbException e) {
-            if (batches.state().highestIndex > 0
-                    || batches.state().hiddenPrefixes.isEmpty()) {
-                throw e;
-            }
-            SQLException cause = e.getSQLException();
-            throw new SQLException(
-                    cause.getMessage() + "\nThe new column remains, without its foreign key.",
-                    cause.getSQLState(),
-                    cause.getErrorCode(),
-                    cause);
         }
     }
 
@@ -206,7 +169,7 @@ final class SchemaJob {
         ChangePlan plan = ChangePlan.of(database, reader, state);
         if (!plan.suitsJob()
                 || !plan.layout().equals(state.layout)
-                || (state.foreignKeys.isEmpty() && !plan.references().equals(state.references))) {
+                || !plan.references().equals(state.references)) {
             plan.close();
             throw refused("another DDL statement has changed an object that it uses");
         }
@@ -260,16 +223,14 @@ final class SchemaJob {
         }
     }
 
-    /** Removes the keys or the foreign keys of the job, and records its failure, in one transaction. */
+    /** Removes the keys of the job, and records its failure, in one transaction. */
     private void undo(SQLException failure) throws SQLException {
         job.progress("undoing", 0, 0);
         ChangeCheckpoint state = batches.state();
         boolean isSwitched = state.phase == ChangeCheckpoint.Phase.VALIDATE;
         try (CatalogEdit edit = new CatalogEdit(database, LOCK_TIMEOUT_MS)) {
             edit.transaction().makesRoom();
-            if (isSwitched) {
-                dropForeignKeys(edit, state);
-            } else {
+            if (!isSwitched) {
                 dropHiddenKeys(edit, state);
             }
             edit.lockJob(job.id());
@@ -288,20 +249,5 @@ final class SchemaJob {
         state.hiddenPrefixes.forEach(edit::drop);
         edit.retireIndexId(state.highestIndex);
         database.lobs().dropTable(edit.transaction(), state.newTable);
-    }
-
-    private void dropForeignKeys(CatalogEdit edit, ChangeCheckpoint state) throws SQLException {
-        try (DryRun run = DryRun.forUndo(database, edit.transaction(), state)) {
-            Map<Long, TableShape> before = TableShape.ofAll(run);
-            List<String> drops = ForeignKeyValidation.find(run, state).stream()
-                    .map(each -> "ALTER TABLE " + each.getTable().getSQL(HasSQL.DEFAULT_SQL_FLAGS) + " DROP CONSTRAINT "
-                            + each.getSQL(HasSQL.DEFAULT_SQL_FLAGS))
-                    .toList();
-            for (String sql : drops) {
-                run.execute(sql);
-            }
-            edit.fence(run.fencedTables());
-            edit.adopt(run, before, state.newTable);
-        }
     }
 }

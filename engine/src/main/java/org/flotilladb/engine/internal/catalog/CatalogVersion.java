@@ -16,7 +16,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * The value of the catalog's version key: the version number, and the tables that each of the last changes concerned.
  * With it a transaction decides whether a later change of the catalog concerns its tables. Most statements read this value, so it is
  * short. A ring of other keys has the history: a copy of each 32nd value, and of those that omit the tables of their own change.
- * Earlier releases know only the value. Immutable.
+ * Immutable.
  */
 final class CatalogVersion {
     /** The ring covers so many changes. */

@@ -33,7 +33,7 @@ public final class DatabaseDirectory {
         this.transactions = new AutonomousTransactions(keySpace);
     }
 
-    /** Returns the number for a new database. A cluster without earlier databases has no earlier clients, so it enforces rights. */
+    /** Returns the number for a new database. A new cluster enforces rights from its first database on. */
     public static long takeNumber(KeyTransaction transaction) {
         long next = StoredNumber.of(transaction.get(CatalogKeys.nextDatabase())) + 1;
         transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));

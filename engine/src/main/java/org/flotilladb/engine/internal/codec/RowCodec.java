@@ -54,10 +54,7 @@ public final class RowCodec {
     public static final int MAX_LOB_BYTES = SpooledLob.MAX_MEMORY_BYTES;
 
     private static final int FORMAT = 1;
-    /**
-     * The format of a row that refers to LOBs. Earlier releases do not know such LOBs, and reject the row because of
-     * this number.
-     */
+    /** The format of a row that refers to LOBs. */
     private static final int FORMAT_WITH_STORED_LOBS = 2;
     /** Added to the type of a LOB to which the row refers. */
     private static final int STORED = 0x80;

@@ -1,8 +1,7 @@
 package org.flotilladb.engine.internal.codec;
 
 /**
- * The first parameter of the table engine, which the catalog stores with each table. A release that knows no change logs or no layouts
- * cannot parse the parameter of a table that has one, so it never writes an unlogged row, and never misreads a row.
+ * The first parameter of the table engine, which the catalog stores with each table.
  *
  * @param table the number of the table in the key space
  * @param hasLayout whether the further parameters describe a {@link RowLayout}

@@ -123,7 +123,7 @@ public final class Definition {
     }
 
     /** Returns the type of the object that {@link #owner} names. */
-    int ownerType() {
+    public int ownerType() {
         return has("DOMAIN") ? DbObject.DOMAIN : DbObject.TABLE_OR_VIEW;
     }
 
@@ -180,7 +180,7 @@ public final class Definition {
 
     /** Returns the name that follows a keyword outside parentheses, such as REFERENCES. */
     @Nullable
-    Name nameAfter(String keyword) {
+    public Name nameAfter(String keyword) {
         List<Token> tokens = tokens();
         for (int i = 1; i < tokens.size(); i++) {
             if (tokens.get(i - 1).is(keyword) && tokens.get(i).depth == 0) {
@@ -227,7 +227,7 @@ public final class Definition {
     }
 
     /** Returns this definition with another name in each place of {@code from}. */
-    Definition renamed(Name from, Name to) {
+    public Definition renamed(Name from, Name to) {
         StringBuilder text = new StringBuilder();
         int copied = 0;
         for (Token token : tokens()) {
@@ -272,7 +272,7 @@ public final class Definition {
         return tokens;
     }
 
-    static String name(SqlToken token) {
+    public static String name(SqlToken token) {
         return token.hasEscapes() ? StringUtils.decodeUnicodeStringSQL(token.unquoted(), '\\') : token.unquoted();
     }
 

@@ -58,7 +58,21 @@ public final class DefinitionLoader {
             .thenComparing(definition -> !definition.isKey())
             .thenComparingInt(Definition::id);
 
+    /** Loads a text. */
+    public interface Attempt {
+        /** Returns null after a success. */
+        @Nullable
+        DbException errorOf(String sql);
+    }
+
+    /** Tries other texts for a stored one that H2 rejects. */
+    public interface Rewriter {
+        /** Returns whether another text has loaded in place of one that has failed with this error. */
+        boolean loadRewritten(Database database, String stored, DbException error, Attempt attempt);
+    }
+
     private final Database database;
+    private final Rewriter rewriter;
     private final SessionLocal session;
     private final List<Mode> otherModes;
     private final BooleanSupplier translation;
@@ -71,7 +85,8 @@ public final class DefinitionLoader {
      * @param translation tells whether the generated columns were {@linkplain DefinitionModes#translateGeneratedColumns translated}
      *     before they were stored
      */
-    public DefinitionLoader(Database database, Mode likelyMode, BooleanSupplier translation) {
+    public DefinitionLoader(Database database, Mode likelyMode, BooleanSupplier translation, Rewriter rewriter) {
+        this.rewriter = rewriter;
         this.translation = translation;
         this.database = database;
         this.session = database.getSystemSession();
@@ -185,7 +200,7 @@ public final class DefinitionLoader {
     private @Nullable String create(Definition definition, Mode mode) {
         DbException error = create(definition, definition.sql(), mode);
         return error == null
-                        || EarlierSyntax.loadRewritten(
+                        || rewriter.loadRewritten(
                                 database, definition.sql(), error, sql -> create(definition, sql, mode))
                 ? null
                 : message(error.getSQLException());
@@ -256,7 +271,7 @@ public final class DefinitionLoader {
 
     private void rewrite(TableView view) {
         String stored = view.getQuerySQL();
-        EarlierSyntax.loadRewritten(
+        rewriter.loadRewritten(
                 database, stored, InvalidViews.error(view), sql -> InvalidViews.replaceQuery(session, view, sql));
         if (view.isInvalid() && !view.getQuerySQL().equals(stored)) {
             InvalidViews.replaceQuery(session, view, stored);

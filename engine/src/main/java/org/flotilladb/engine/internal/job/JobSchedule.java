@@ -67,7 +67,6 @@ public record JobSchedule(
         List.of(job, startedMs, last.job, last.endedMs, last.rows).forEach(out::number);
         out.text(last.error);
         if (!isGlobal) {
-            // Earlier releases neither write nor read this byte.
             out.write(1);
         }
         transaction.put(CatalogKeys.schedule(database, name), out.toBytes());

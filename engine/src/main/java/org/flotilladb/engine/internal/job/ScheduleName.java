@@ -4,8 +4,8 @@ import java.util.List;
 import org.h2.util.StringUtils;
 
 /**
- * A schedule belongs to the schema in which its statement runs. Its key has the schema only if the plain name is taken, so that clients of
- * earlier releases find it. Immutable.
+ * A schedule belongs to the schema in which its statement runs. Its key has the schema only if the plain name is taken.
+ * Immutable.
  */
 public record ScheduleName(String schema, String name) {
     /** @param text may begin with the schema in double quotes */

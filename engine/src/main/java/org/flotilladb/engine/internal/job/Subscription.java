@@ -91,7 +91,6 @@ public record Subscription(
         out.text(consumer);
         out.number(claimedTs);
         out.text(error);
-        // Commit eea2778a ignores these, so it can share a subscription during an upgrade.
         if (owner != null) {
             out.text(tablesWithSchemas);
             out.text(owner);

@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.mirror;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.MetaRecord;
@@ -36,7 +35,8 @@ final class CatalogIndex extends Index {
             List<Definition> stored = new ArrayList<>();
             for (Cursor all = rows.find(session, null, null, false); all.next(); ) {
                 MetaRecord row = new MetaRecord(all.get());
-                if (!ReleaseBarrier.isUnparsable(row.getId(), row.getObjectType())) {
+                // No object has the id 0. Stored rows with it have kept old clients out.
+                if (row.getId() != 0) {
                     stored.add(new Definition(row.getId(), row.getObjectType(), row.getSQL()));
                 }
             }

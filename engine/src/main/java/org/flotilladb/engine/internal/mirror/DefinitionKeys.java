@@ -36,17 +36,6 @@ final class DefinitionKeys implements StandIns.Storage {
         }
     }
 
-    /** @param definition of any object, or null */
-    static boolean hasLayout(Definition definition) {
-        TableParameter parameter = definition == null ? null : parameter(definition);
-        return parameter != null && parameter.hasLayout();
-    }
-
-    static boolean hasJob(Definition definition) {
-        TableParameter parameter = parameter(definition);
-        return parameter != null && parameter.job() != 0;
-    }
-
     @Override
     public Table keysOf(Schema schema, String name, Definition table) {
         TableParameter parameter = parameter(table);

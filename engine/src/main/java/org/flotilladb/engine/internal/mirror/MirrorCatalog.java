@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
-import org.flotilladb.engine.internal.catalog.ReleaseBarrier;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -19,10 +18,11 @@ import org.flotilladb.engine.internal.definition.CatalogChange;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.DefinitionLoader;
 import org.flotilladb.engine.internal.definition.DefinitionSet;
-import org.flotilladb.engine.internal.definition.DuplicateNames;
 import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.earlier.DuplicateNames;
+import org.flotilladb.engine.internal.earlier.EarlierSyntax;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
 import org.flotilladb.engine.internal.h2.ViewRights;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -156,7 +156,8 @@ public final class MirrorCatalog {
         return new DefinitionLoader(
                 database,
                 recorded.mode(),
-                () -> recorded.isTranslated() || RecordedSettings.read(mirror).isTranslated());
+                () -> recorded.isTranslated() || RecordedSettings.read(mirror).isTranslated(),
+                EarlierSyntax::loadRewritten);
     }
 
     /** Returns whether H2 is creating the object of this stored definition. */
@@ -193,7 +194,6 @@ public final class MirrorCatalog {
         CatalogChange change = new CatalogChange(definitions, unloaded.values());
         renamed.keySet().removeAll(touchedIds);
         boolean hasOrphans = dropSynonymsOfDroppedSchemas(transaction);
-        boolean concernsLayouts = false;
         for (int id : touchedIds) {
             byte[] value = transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id));
             CatalogRow row = value == null ? null : new CatalogRow(value);
@@ -204,17 +204,9 @@ public final class MirrorCatalog {
                 unloaded.remove(id);
             }
             countDroppedUser(transaction, definitions.get(id), next, droppedUsers);
-            concernsLayouts |= DefinitionKeys.hasLayout(definitions.get(id)) || DefinitionKeys.hasLayout(next);
             change.set(id, next);
         }
         touchedIds.clear();
-        if (concernsLayouts) {
-            ReleaseBarrier.write(
-                    transaction,
-                    mirror.databaseId(),
-                    definitions.all().stream().anyMatch(DefinitionKeys::hasLayout),
-                    definitions.all().stream().anyMatch(DefinitionKeys::hasJob));
-        }
         if (!mirror.complete()) {
             return droppedUsers;
         }

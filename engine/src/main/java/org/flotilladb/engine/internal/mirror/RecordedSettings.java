@@ -74,7 +74,6 @@ record RecordedSettings(Map<String, String> values, boolean isTranslated) {
             out.text(value);
         });
         if (isTranslated) {
-            // Earlier releases neither write nor read this byte.
             out.write(1);
         }
         return out.toBytes();

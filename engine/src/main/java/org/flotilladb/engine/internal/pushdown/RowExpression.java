@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.pushdown;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowReader;
@@ -158,10 +157,6 @@ final class RowExpression {
 
     boolean isCondition() {
         return type == Value.BOOLEAN || type == Value.NULL;
-    }
-
-    boolean hasLike() {
-        return pattern != null || Arrays.stream(operands).anyMatch(RowExpression::hasLike);
     }
 
     boolean isAlwaysTrue() {

@@ -35,8 +35,8 @@ record ScanProgram(
     static final RowExpression ALL_ROWS = RowExpression.constant(ValueBoolean.TRUE);
     static final int MAX_BYTES = 16 << 10;
 
-    /** Adds LIKE, index entries and orders. */
-    private static final int SECOND_FORMAT = 2;
+    /** Clients of cluster version 10 also send it as format 1. */
+    private static final int PLAIN_FORMAT = 2;
 
     /** Adds the layout. The format between is that of {@link PrefixRun}. */
     private static final int LAYOUT_FORMAT = 4;
@@ -91,17 +91,6 @@ record ScanProgram(
         return new ScanProgram(filter, columns, isGrouped, groupBy, aggregates, entries, order, rows);
     }
 
-    /** The oldest format that can express the program. */
-    int format() {
-        if (!layout.isPlain()) {
-            return LAYOUT_FORMAT;
-        }
-        boolean hasLike = filter.hasLike()
-                || groupBy.stream().anyMatch(RowExpression::hasLike)
-                || aggregates.stream().anyMatch(each -> each.argument().hasLike());
-        return hasLike || entries != null || order != null ? SECOND_FORMAT : 1;
-    }
-
     /** Whether the result of the query may depend on the order in which the groups receive their rows. */
     boolean dependsOnOrder() {
         return mayDivideGroups() || aggregates.stream().anyMatch(RowAggregate::dependsOnOrder);
@@ -114,7 +103,7 @@ record ScanProgram(
 
     byte[] encode() {
         RowWriter out = new RowWriter();
-        out.write(format());
+        out.write(layout.isPlain() ? PLAIN_FORMAT : LAYOUT_FORMAT);
         out.write((columns == null ? 0 : PROJECTS)
                 | (isGrouped ? GROUPS : 0)
                 | (entries == null ? 0 : READS_ENTRIES)
@@ -144,7 +133,7 @@ record ScanProgram(
         require(bytes.length <= MAX_BYTES, "too many bytes");
         RowReader in = new RowReader(bytes);
         int format = in.next();
-        require(format == 1 || format == SECOND_FORMAT || format == LAYOUT_FORMAT, "an unknown format");
+        require(format == 1 || format == PLAIN_FORMAT || format == LAYOUT_FORMAT, "an unknown format");
         int flags = in.next();
         require(flags <= (PROJECTS | GROUPS | READS_ENTRIES | SORTS), "unknown flags");
         RowExpression filter = RowExpression.decode(in);

@@ -129,9 +129,7 @@ public final class ScanPushdown {
      */
     public boolean addKeysWithPrefixes(NavigableMap<byte[], List<byte[]>> found, int maxKeys) {
         byte[] program = PrefixRun.encode(found.keySet(), maxKeys);
-        if (program.length > PrefixRun.MAX_BYTES
-                || transaction.programFormat() < PrefixRun.FORMAT
-                || !transaction.canEvaluate(start, end)) {
+        if (program.length > PrefixRun.MAX_BYTES || !transaction.canEvaluate(start, end)) {
             return false;
         }
         Shortcut.PREFIX_LOOKUPS.count();
@@ -167,11 +165,8 @@ public final class ScanPushdown {
         return rowsOf(results, stepOf(program));
     }
 
-    /** Returns null if the Stores would reject the program because of its format or the size of its constants. */
+    /** Returns null if the Stores would reject the program because of the size of its constants. */
     private ResultCursor atStores(ScanProgram program, int limitHint) {
-        if (program.format() > transaction.programFormat()) {
-            return null;
-        }
         byte[] encoded = program.encode();
         try {
             ScanProgram.decode(encoded);

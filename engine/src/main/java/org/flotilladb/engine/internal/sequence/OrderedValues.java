@@ -50,7 +50,7 @@ public final class OrderedValues {
     }
 
     boolean isAvailable() {
-        return allocator != null && allocator.isAvailable();
+        return allocator != null;
     }
 
     boolean isNearItsEnd(long generation) {

@@ -31,16 +31,13 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.StoredCatalog;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.keyspace.KeyBytes;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.memory.MemoryKeySpace;
 import org.h2.api.ErrorCode;
-import org.h2.engine.DbObject;
 import org.h2.message.DbException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -227,27 +224,9 @@ class OnlineChangeTest {
         onBoth("ALTER TABLE t ADD COLUMN kind INT DEFAULT 7 AFTER id");
         onBoth("ALTER TABLE t ALTER COLUMN u SET DATA TYPE BIGINT");
         changeBesideWritesGivesTheResultOfH2(statement);
-        assertEquals(statement.contains("USING") ? 0 : 1, storedDomains().size());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"DROP COLUMN note", "DROP COLUMN id", "ALTER COLUMN id SET DATA TYPE BIGINT"})
-    void jobCopiesTheTableWhileANodeKnowsNoLayouts(String change) throws SQLException {
-        sql.cluster.allowRowLayouts(false);
-        betweenBatches(commit -> {
-            // The upgrade ends during the job.
-            sql.cluster.allowRowLayouts(true);
-            if (commit <= 6) {
-                writeRandomly();
-            }
-        });
-        run(owner, "ALTER TABLE t " + change);
-        onH2("ALTER TABLE t " + change);
-
-        assertJobs("DONE");
-        onBoth(change.endsWith(" id") ? "INSERT INTO t(u) VALUES -5000" : "INSERT INTO t(id) VALUES 50000");
-        assertLikeH2("t");
-        assertEquals(List.of(), storedDomains());
+        assertEquals(
+                !statement.contains("USING"),
+                new StoredCatalog(sql).parameterOf("T").hasLayout());
     }
 
     @Test
@@ -554,48 +533,6 @@ class OnlineChangeTest {
         });
         run(owner, "ALTER TABLE t ADD COLUMN more INT UNIQUE");
         check(other, "SELECT COUNT(g) FROM t", Integer.toString(ROWS));
-    }
-
-    /** Commit 21339fb stops loading a catalog only at a domain that fails. Like H2, it has no functions for jobs. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void releaseWithoutJobsCannotLoadTheCatalogUntilTheJobEnds(boolean cancels) throws SQLException {
-        String definitions = withoutCounts(query(other, "SCRIPT NODATA"));
-        betweenBatches(commit -> {
-            if (commit == 2) {
-                String barrier = storedDomains().get(0);
-                assertTrue(assertThrows(SQLException.class, () -> onH2(barrier))
-                        .getMessage()
-                        .contains("upgrade the client"));
-                run(other, barrier, "CREATE TABLE more(id INT)", "DROP TABLE more");
-                assertEquals(List.of(barrier), storedDomains());
-                assertEquals(definitions, withoutCounts(query(sql.session(), "SCRIPT NODATA")));
-                if (cancels) {
-                    run(other, "CALL FLOTILLA_CANCEL_JOB(1)");
-                }
-            }
-        });
-        String statement = REWRITE;
-        if (cancels) {
-            assertEquals("57014", fails(owner, statement).getSQLState());
-        } else {
-            run(owner, statement);
-        }
-        assertEquals(List.of(), storedDomains());
-    }
-
-    private List<String> storedDomains() {
-        byte[] prefix = CatalogKeys.catalogRows(DATABASE);
-        return ((FlotillaDatabase) otherProcess).transactions().read(reader -> {
-            List<String> domains = new ArrayList<>();
-            for (KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0); rows.next(); ) {
-                CatalogRow row = new CatalogRow(rows.value());
-                if (row.type() == DbObject.DOMAIN) {
-                    domains.add(row.sql());
-                }
-            }
-            return domains;
-        });
     }
 
     @Test

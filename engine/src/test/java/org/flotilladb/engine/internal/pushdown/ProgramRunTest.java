@@ -141,8 +141,6 @@ class ProgramRunTest {
         run.add(KEY, row(1, "a".repeat(100)));
         run.add(KEY, row(2, "a".repeat(10_000)));
         assertEquals(1, ProgramResult.decode(run.result()).rows().size());
-        // A cluster with older nodes must not receive it.
-        assertEquals(List.of(1, 2), List.of(PROGRAM.format(), program.format()));
     }
 
     @Test
@@ -160,8 +158,6 @@ class ProgramRunTest {
         assertArrayEquals(
                 new Value[] {ValueVarchar.get("new"), ValueBigint.get(5)},
                 new StoredRow(0, rows.get(0).value(), types, LAYOUT, null, null).getValueList());
-        // A cluster with older nodes must not receive it.
-        assertEquals(4, WIDENED.format());
     }
 
     @Test

@@ -57,10 +57,6 @@ class KeptRowsTest {
         return catalog.parameterOf("T").hasLayout();
     }
 
-    private boolean hasBarrier() {
-        return catalog.definitions().stream().anyMatch(each -> each.contains("upgrade the client"));
-    }
-
     @Test
     void changeOfALargeTableWritesNoRowAndStartsNoJob() throws SQLException {
         run(session, "INSERT INTO t SELECT x, -x, 'a' FROM SYSTEM_RANGE(3, 500)");
@@ -176,7 +172,7 @@ class KeptRowsTest {
                 "23505",
                 fails(session, "ALTER TABLE t ADD c INT DEFAULT 1 UNIQUE").getSQLState());
         assertEquals("23502", fails(session, "ALTER TABLE t ADD c INT NOT NULL").getSQLState());
-        assertFalse(hasLayout() || hasBarrier());
+        assertFalse(hasLayout());
         check(session, "SELECT * FROM t WHERE n = 10", "1,10,secret");
     }
 
@@ -243,7 +239,7 @@ class KeptRowsTest {
         }
         run(session, "INSERT INTO u(pad) VALUES 'new'");
         check(session, "SELECT id > 5, c FROM u ORDER BY id", "FALSE,7;FALSE,7;TRUE,7");
-        assertTrue(hasBarrier());
+        assertTrue(catalog.parameterOf("U").hasLayout());
     }
 
     @Test
@@ -261,39 +257,14 @@ class KeptRowsTest {
         long number = number();
         run(session, "ALTER TABLE t ADD c INT");
         assertEquals(number, number());
-        assertFalse(hasLayout() || hasBarrier());
-    }
-
-    @Test
-    void barrierStaysWhileAnyTableHasALayout() throws SQLException {
-        run(session, "CREATE SCHEMA s", "CREATE TABLE s.u(a INT, b INT)", "CREATE TABLE u(a INT, b INT)");
-        for (String table : List.of("t", "s.u", "u")) {
-            run(session, "ALTER TABLE " + table + " ADD c INT DEFAULT 7");
-        }
-        for (String removal : List.of("DROP TABLE u", REWRITE, "DROP SCHEMA s CASCADE")) {
-            assertTrue(hasBarrier(), removal);
-            run(sql.session(), removal);
-        }
-        assertFalse(hasBarrier());
+        assertFalse(hasLayout());
     }
 
     @Test
     void truncateOfManyRowsRemovesTheLayout() throws SQLException {
         run(session, "INSERT INTO t(id) SELECT x FROM SYSTEM_RANGE(3, 1100)", "ALTER TABLE t DROP COLUMN n");
         run(session, "TRUNCATE TABLE t", "INSERT INTO t VALUES (1, 'new')");
-        assertFalse(hasLayout() || hasBarrier());
+        assertFalse(hasLayout());
         check(sql.session(), "SELECT * FROM t", "1,new");
-    }
-
-    @Test
-    void tableIsCopiedWhileANodeKnowsNoLayouts() throws SQLException {
-        sql.cluster.allowRowLayouts(false);
-        long number = number();
-        run(session, "ALTER TABLE t ADD pad VARCHAR DEFAULT 'x'");
-        assertNotEquals(number, number());
-
-        run(session, "UPDATE t SET pad = REPEAT('x', 600000)", "ALTER TABLE t DROP COLUMN n");
-        check(session, "SELECT STATE FROM FLOTILLA.JOBS WHERE KIND = 'SCHEMA CHANGE'", "DONE");
-        assertFalse(hasLayout() || hasBarrier());
     }
 }

@@ -73,7 +73,7 @@ final class AsyncCommit implements Prewriter.Protocol {
                 && transaction.reads().isEmpty()
                 && !transaction.freesSpace()
                 && !transaction.buffer().changesCatalog()
-                && AsyncCommitLimits.allow(whole, client.placement().clusterVersion());
+                && AsyncCommitLimits.allow(whole);
     }
 
     /** Completes with the outcome. The requests that remove the locks follow. */

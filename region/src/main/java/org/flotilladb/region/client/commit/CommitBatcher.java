@@ -15,7 +15,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.RegionRequest;
@@ -112,9 +111,7 @@ final class CommitBatcher {
 
     /** Lets the next requests cover all Regions that one Store leads. Only for the prewrites and commits of an async commit. */
     void spanRegions(boolean spans) {
-        spansRegions = spans
-                && client.placement().clusterVersion() >= ClusterVersion.ASYNC_LOCKS
-                && !Optimization.SPANNING_REQUESTS.isOff();
+        spansRegions = spans && !Optimization.SPANNING_REQUESTS.isOff();
     }
 
     /**

@@ -9,7 +9,7 @@ import java.util.List;
  * @param operationTimeoutMs the timeout of a read, or of all attempts of one commit
  * @param requestTimeoutMs the time after which a request without a response is repeated
  * @param lockTtlMs how long the locks of a transaction remain after its client has failed
- * @param asyncCommit false keeps two phases for all commits over several Regions, as in a client of an older release
+ * @param asyncCommit false keeps two phases for all commits over several Regions
  */
 public record ClientSettings(
         List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs, boolean asyncCommit) {

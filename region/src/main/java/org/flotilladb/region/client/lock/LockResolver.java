@@ -208,7 +208,7 @@ public final class LockResolver {
         return resolveWithPrimary(lock, 0, status, deadlineNs);
     }
 
-    /** Resolves the primary, too: then one request shows the outcome, also to clients of an older release. */
+    /** Resolves the primary, too: then one request shows the outcome. */
     private CompletableFuture<Verdict> resolveWithPrimary(
             LockInfo lock, long readTs, CheckStatusResponse status, long deadlineNs) {
         if (!lock.getKey().equals(lock.getPrimary())) {

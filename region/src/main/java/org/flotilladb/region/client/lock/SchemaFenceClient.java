@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.ListLocksResponse;
@@ -109,16 +108,13 @@ public final class SchemaFenceClient {
     private CompletableFuture<byte[]> run(RaiseFenceRequest condition) {
         lockedKey = null;
         return client.placement().timestamp().thenCompose(timestamp -> {
-            // The version is as new as the timestamp, so that no earlier lock can be a guard without it.
-            boolean knowsGuards = client.placement().clusterVersion() >= ClusterVersion.LASTING_LOCKS;
             RaiseFenceRequest request = condition.toBuilder()
-                    .setUnlessGuarded(condition.getUnlessGuarded() && knowsGuards)
                     .setFence(Fence.newBuilder()
                             .setPrefix(ProtoBytes.wrap(prefix))
                             .setTimestamp(timestamp))
                     .build();
             // A fence in the Regions before that of a lock would fail its holder.
-            CompletableFuture<Void> looked = knowsGuards && (request.getUnlessLocked() || request.getUnlessGuarded())
+            CompletableFuture<Void> looked = request.getUnlessLocked() || request.getUnlessGuarded()
                     ? walk(from -> raise(from, request.toBuilder().setDryRun(true)))
                     : CompletableFuture.completedFuture(null);
             return looked.thenCompose(done -> walk(from -> raise(from, request.toBuilder())))

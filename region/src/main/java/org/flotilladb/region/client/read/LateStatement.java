@@ -11,7 +11,6 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ConfirmRequest;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.LateTimestampRequest;
@@ -76,9 +75,7 @@ public final class LateStatement {
 
     /** Whether a read of these keys can probably take the timestamp. */
     public boolean fitsRead(List<byte[]> keys) {
-        return client.placement().clusterVersion() >= ClusterVersion.LATE_READS
-                && !Optimization.LATE_READS.isOff()
-                && areInOneNearRegion(keys);
+        return !Optimization.LATE_READS.isOff() && areInOneNearRegion(keys);
     }
 
     private boolean areInOneNearRegion(List<byte[]> keys) {

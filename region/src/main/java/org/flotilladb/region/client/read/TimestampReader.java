@@ -11,7 +11,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.GetRequest;
 import org.flotilladb.proto.GetResponse;
@@ -235,7 +234,7 @@ public final class TimestampReader {
     /** Adds the committed values of ascending keys to a map. */
     public CompletableFuture<Void> getAll(List<byte[]> keys, long ts, TreeMap<byte[], byte[]> found) {
         // A process with a node asks each Region, so that it closes the timestamp.
-        boolean byStore = local == null && client.placement().clusterVersion() >= ClusterVersion.READS_BY_STORE;
+        boolean byStore = local == null;
         return getAll(keys, ts, client.router().deadlineNs(), byStore, found);
     }
 
@@ -325,8 +324,7 @@ public final class TimestampReader {
                 .setReverse(reverse)
                 .setLimit(limit)
                 .setMaxBytes(maxBytes)
-                .setPacksRows(
-                        limit >= MIN_PACKED_ROWS && client.placement().clusterVersion() >= ClusterVersion.PACKED_ROWS)
+                .setPacksRows(limit >= MIN_PACKED_ROWS)
                 .setReadTs(ts);
         if (end != null) {
             scan.setEnd(ProtoBytes.wrap(end));

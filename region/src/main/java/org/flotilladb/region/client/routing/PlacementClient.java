@@ -45,7 +45,7 @@ public final class PlacementClient {
     private volatile String leader;
     private final NodeList nodes;
     private volatile long catalogEpoch;
-    private volatile int clusterVersion;
+    private volatile int clusterVersion = ClusterVersion.OLDEST;
     private boolean updatingNodes;
 
     private final SpareTimestamps spares;
@@ -100,12 +100,12 @@ public final class PlacementClient {
                 : Math.max(clusterVersion, environment.local().clusterVersion());
     }
 
-    /** The address of the leader, if it is known, in another process, and can take late timestamps. Otherwise null. */
+    /** The address of the leader, if it is known and in another process. Otherwise null. */
     public String lateTimestampNode() {
         String known = leader;
         boolean isHere =
                 environment.local() != null && environment.local().address().equals(known);
-        return isHere || clusterVersion() < ClusterVersion.LATE_TIMESTAMPS ? null : known;
+        return isHere ? null : known;
     }
 
     public SpareTimestamps spares() {
@@ -253,7 +253,7 @@ public final class PlacementClient {
                 });
     }
 
-    /** Uses the leader's range of a sequence. Needs {@link ClusterVersion#ORDERED_SEQUENCES}. */
+    /** Uses the leader's range of a sequence.  */
     public CompletableFuture<SequenceValuesResponse> sequenceValues(SequenceValuesRequest request) {
         long number = sequenceRequests.incrementAndGet();
         TimestampRequest.Builder withSpare =

@@ -3,7 +3,6 @@ package org.flotilladb.region.client.routing;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.SplitRequest;
@@ -38,7 +37,7 @@ public final class RegionSplitter {
     private CompletableFuture<Void> splitAt(List<byte[]> keys, long deadlineNs) {
         return locate(keys.get(0)).thenCompose(route -> {
             boolean isBorder = Arrays.equals(route.start(), keys.get(0));
-            if (isBorder && (route.region().getKeepsStart() || !canMark())) {
+            if (isBorder && route.region().getKeepsStart()) {
                 return splitAt(keys.subList(1, keys.size()));
             }
             int count = 1;
@@ -82,13 +81,9 @@ public final class RegionSplitter {
         });
     }
 
-    private boolean canMark() {
-        return client.placement().clusterVersion() >= ClusterVersion.REGION_SIZES;
-    }
-
     private CompletableFuture<Boolean> send(Route route, SplitRequest.Builder split, long deadlineNs) {
         return client.router()
-                .call(route, RegionRequest.newBuilder().setSplit(split.setByHand(canMark())), deadlineNs)
+                .call(route, RegionRequest.newBuilder().setSplit(split.setByHand(true)), deadlineNs)
                 .thenCompose(result -> onResponse(route, result));
     }
 

@@ -3,7 +3,6 @@ package org.flotilladb.region.placement.engine;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.StoreState;
@@ -61,8 +60,7 @@ public final class AdminOperators {
         if (region.region().getStart().equals(key)) {
             return Outcome.NOTHING;
         }
-        List<OperatorStep> steps =
-                SplitCheck.split(region, List.of(key), cluster.version() >= ClusterVersion.REGION_SIZES, ids);
+        List<OperatorStep> steps = SplitCheck.split(region, List.of(key), true, ids);
         return steps == null
                 ? Outcome.later("no IDs for a split are available yet, or a membership change is in progress")
                 : begin(region, "admin command: split", steps);

@@ -2,7 +2,6 @@ package org.flotilladb.region.placement.engine;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.placement.engine.PlacementOperator.Kind;
 import org.flotilladb.region.placement.engine.view.ClusterView;
@@ -32,8 +31,7 @@ public final class MergeCheck implements RegionCheck {
 
     @Override
     public Plan check(RegionView region) {
-        // Below that version, nothing tells which splits an administrator has made.
-        if (cluster.version() < ClusterVersion.REGION_SIZES || operators.count(Kind.MERGE) >= MAX_MERGES) {
+        if (operators.count(Kind.MERGE) >= MAX_MERGES) {
             return null;
         }
         // Prefers the Region on the left, so that the Regions of a table are merged towards its start.

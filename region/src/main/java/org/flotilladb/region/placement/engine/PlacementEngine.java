@@ -120,10 +120,6 @@ public final class PlacementEngine {
         cluster.policy(policy);
     }
 
-    public void clusterVersion(int version) {
-        cluster.version(version);
-    }
-
     /** Must be called when the registry has changed. */
     public void stores(Collection<StoreRecord> records, long nowNs) {
         TreeSet<Long> known = new TreeSet<>();

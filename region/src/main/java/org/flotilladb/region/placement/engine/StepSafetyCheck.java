@@ -2,7 +2,6 @@ package org.flotilladb.region.placement.engine;
 
 import java.util.List;
 import java.util.TreeMap;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
@@ -99,10 +98,6 @@ public final class StepSafetyCheck {
     /** Why the two adjacent Regions cannot be merged now, or null. Their peers may be on different Stores. */
     public static String rejectsMerge(ClusterView cluster, RegionView region, RegionView target) {
         for (RegionView each : List.of(region, target)) {
-            if (!each.learners().isEmpty() && cluster.version() < ClusterVersion.REGION_SIZES) {
-                return each
-                        + " has learners, and their merge needs this release on all nodes: complete the upgrade first";
-            }
             if (!cluster.isSettled(each)
                     || each.region().hasMerging()
                     || !each.learners().stream().allMatch(learner -> cluster.isLive(each, learner))) {

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -74,7 +73,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private volatile long storeId;
 
-    /** The databases that have been started as copies in this directory. Null if an earlier release has written the identity. */
+    /** The databases that have been started as copies in this directory.  */
     private Set<String> copies = Set.of();
 
     private DataDirectory(Path path, Path nativePath) {
@@ -213,13 +212,10 @@ public final class DataDirectory implements AutoCloseable {
             }
             clusterId = Long.parseUnsignedLong(properties.getProperty("cluster", ""), 16);
             storeId = Long.parseUnsignedLong(properties.getProperty("store", ""), 16);
-            String names = properties.getProperty("copies");
-            copies = names == null
-                    ? null
-                    : Stream.of(names.split(","))
-                            .filter(name -> !name.isEmpty())
-                            .map(name -> URLDecoder.decode(name, StandardCharsets.UTF_8))
-                            .collect(Collectors.toUnmodifiableSet());
+            copies = Stream.of(properties.getProperty("copies", "").split(","))
+                    .filter(name -> !name.isEmpty())
+                    .map(name -> URLDecoder.decode(name, StandardCharsets.UTF_8))
+                    .collect(Collectors.toUnmodifiableSet());
         } catch (IOException | IllegalArgumentException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
@@ -314,9 +310,9 @@ public final class DataDirectory implements AutoCloseable {
         writeIdentity(newClusterId, storeId);
     }
 
-    /** The databases that have been started as copies in this directory. Empty if an earlier release has not recorded them. */
-    public synchronized Optional<Set<String>> copies() {
-        return Optional.ofNullable(copies);
+    /** The databases that have been started as copies in this directory.  */
+    public synchronized Set<String> copies() {
+        return copies;
     }
 
     /** Records the copies together with the id of their cluster. Durable on return, or with the identity if there is none yet. */
@@ -347,13 +343,11 @@ public final class DataDirectory implements AutoCloseable {
 
     private synchronized void writeIdentity(long newClusterId, long newStoreId) {
         String text = "format=" + FORMAT + "\ncluster=" + Long.toHexString(newClusterId) + "\nstore="
-                + Long.toHexString(newStoreId) + "\n";
-        if (copies != null) {
-            text += copies.stream()
-                    .map(name -> URLEncoder.encode(name, StandardCharsets.UTF_8))
-                    .sorted()
-                    .collect(Collectors.joining(",", "copies=", "\n"));
-        }
+                + Long.toHexString(newStoreId) + "\n"
+                + copies.stream()
+                        .map(name -> URLEncoder.encode(name, StandardCharsets.UTF_8))
+                        .sorted()
+                        .collect(Collectors.joining(",", "copies=", "\n"));
         try {
             LocalFiles.replace(path.resolve(IDENTITY), text);
         } catch (IOException e) {

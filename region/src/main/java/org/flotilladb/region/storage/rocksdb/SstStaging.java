@@ -49,7 +49,7 @@ final class SstStaging {
         this.env = env;
     }
 
-    /** The first file has no number, like the only one of earlier releases. */
+    /** The first file has no number. A stored directory may have it from an install that was interrupted. */
     private Path file(String name, Family family, int number) {
         return directory.resolve(name).resolve(family + (number == 0 ? "" : "-" + number) + ".sst");
     }

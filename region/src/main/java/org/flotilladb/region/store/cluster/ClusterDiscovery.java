@@ -16,7 +16,6 @@ import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementRequest;
-import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.WitnessLabel;
 import org.flotilladb.region.placement.ClusterBootstrap;
 import org.flotilladb.region.runtime.Clock;
@@ -50,11 +49,10 @@ public final class ClusterDiscovery implements MessageHandler {
     /**
      * The cluster of this node.
      *
-     * @param clusterVersion as far as the node that has answered knows it
      * @param storeId the Store of this node if it is a founder; 0 if it must join
      * @param members nodes that may know the cluster
      */
-    public record Found(ClusterInit init, int clusterVersion, long storeId, List<String> members) {}
+    public record Found(ClusterInit init, long storeId, List<String> members) {}
 
     /** Another applicant. */
     private static final class Met {
@@ -167,22 +165,8 @@ public final class ClusterDiscovery implements MessageHandler {
                 address,
                 request,
                 REQUEST_TIMEOUT_MS,
-                response -> answered(address, request, response.getPlacementResponse()),
+                response -> received(address, response.getPlacementResponse().getClusterInfo()),
                 failure -> failed(address, failure.message()));
-    }
-
-    private void answered(String address, Envelope request, PlacementResponse answer) {
-        boolean isRejected = answer.hasError()
-                && !answer.getError().getNotLeader()
-                && !answer.getError().getNotReady();
-        if (isRejected && request.getPlacementRequest().getClusterInfo().hasSearch()) {
-            // A release without discovery still shows its cluster.
-            Envelope.Builder plain = request.toBuilder();
-            plain.getPlacementRequestBuilder().getClusterInfoBuilder().clearSearch();
-            send(address, plain.build());
-        } else {
-            received(address, answer.getClusterInfo());
-        }
     }
 
     /** An applicant may have founded a cluster with this node. So its silence is not enough, and neither is the word of the name server. */
@@ -222,7 +206,7 @@ public final class ClusterDiscovery implements MessageHandler {
             long storeId = founderStore(info.getInit());
             boolean isRemoved = info.getStoresCount() > 0
                     && info.getStoresList().stream().noneMatch(store -> store.getId() == storeId);
-            end(new Found(info.getInit(), info.getClusterVersion(), isRemoved ? 0 : storeId, members));
+            end(new Found(info.getInit(), isRemoved ? 0 : storeId, members));
             return;
         }
         ClusterSearch search = info.getSearch();
@@ -252,7 +236,7 @@ public final class ClusterDiscovery implements MessageHandler {
                 .distinct()
                 .filter(each -> !each.equals(own.getAddress()))
                 .toList();
-        found = new Found(cluster.init, cluster.clusterVersion, cluster.storeId, others);
+        found = new Found(cluster.init, cluster.storeId, others);
         own = null;
         met.clear();
     }
@@ -291,7 +275,7 @@ public final class ClusterDiscovery implements MessageHandler {
         // Each majority of the founders must contain a Store with rows.
         boolean hasThree = all.size() >= FOUNDERS && !isWitness(all.get(1));
         ClusterInit init = ClusterBootstrap.of(all.subList(0, hasThree ? FOUNDERS : 1), version, random);
-        end(new Found(init, ClusterVersion.DISCOVERY, init.getStoreIds(0), List.of()));
+        end(new Found(init, init.getStoreIds(0), List.of()));
     }
 
     /** This node and those that it has met. The first one may found the cluster. */

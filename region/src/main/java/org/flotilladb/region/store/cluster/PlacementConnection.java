@@ -74,10 +74,10 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private StoreLoad load = StoreLoad.getDefaultInstance();
     private boolean overloaded;
     private boolean leadersSpread;
-    /** 0 until a Placement Driver of this release has named it. No Region is split for its size until then. */
+    /** 0 until the Placement Driver has named it. No Region is split for its size until then. */
     private long clusterSplitBytes;
 
-    private volatile int clusterVersion;
+    private volatile int clusterVersion = ClusterVersion.OLDEST;
     private volatile long storeId;
     private volatile Standing standing = Standing.MEMBER;
     private boolean registered;
@@ -138,7 +138,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     /** Sets the cluster and the id of this Store. A higher cluster version that is already known stays. */
     public void setKnown(KnownCluster now) {
         known = now;
-        updateVersion(Math.max(now.getClusterVersion(), host.get().clusterVersion()));
+        updateVersion(Math.max(now.getClusterVersion(), clusterVersion()));
         storeId = now.getStoreId();
         ClusterInit init = now.getInit();
         boolean byPosition = settings.nodeId() > 0
@@ -287,7 +287,6 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
      * The version that limits what this Store may send to others and write to logs. See {@link ClusterVersion}. It
      * never decreases. Any thread.
      */
-    @Override
     public int clusterVersion() {
         return Math.max(clusterVersion, host.get().clusterVersion());
     }
@@ -462,20 +461,15 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 .setAddress(settings.ownAddress())
                 .setKnownStoresVersion(known.getStoresVersion())
                 .setLife(incarnation)
+                .setPhase(phase)
+                .setLoad(load)
+                .setLeadersSpread(leadersSpread)
+                .setSplitBytes(settings.splits().maxBytes())
+                .setWarmingUp(meter.isWarmingUp())
                 .setHighestVersion(settings.highestVersion());
-        if (settings.role() == StoreRole.APPLICATION && clusterVersion() >= ClusterVersion.REPLICA_READS) {
+        if (settings.role() == StoreRole.APPLICATION) {
             heartbeat.setReadsLocally(true).addAllReadKeys(readKeys);
         }
-        if (clusterVersion() >= ClusterVersion.HAND_OVER) {
-            heartbeat.setPhase(phase);
-        }
-        if (clusterVersion() >= ClusterVersion.WRITE_SOURCES) {
-            heartbeat.setLoad(load).setLeadersSpread(leadersSpread);
-        }
-        if (clusterVersion() >= ClusterVersion.REGION_SIZES) {
-            heartbeat.setSplitBytes(settings.splits().maxBytes());
-        }
-        heartbeat.setWarmingUp(clusterVersion() >= ClusterVersion.WARM_UP && meter.isWarmingUp());
         if (settings.capacityBytes() > 0) {
             heartbeat
                     .setCapacityBytes(settings.capacityBytes())

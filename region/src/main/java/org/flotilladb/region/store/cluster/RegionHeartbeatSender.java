@@ -46,8 +46,6 @@ public final class RegionHeartbeatSender {
         /** The size at which this Store splits Regions at present. */
         long splitBytes();
 
-        int clusterVersion();
-
         /** Sends a request to one of them. Response or failure arrive in the loop, possibly within this call. */
         void ask(String address, PlacementRequest request, Consumer<PlacementResponse> answer, Runnable failed);
     }

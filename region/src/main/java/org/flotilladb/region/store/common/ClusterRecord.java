@@ -52,8 +52,11 @@ public final class ClusterRecord {
 
     /** Makes an empty data store that of a founder, with its peer of the Placement Driver. Durable on return. */
     public static KnownCluster found(KvStore data, ClusterInit init, long storeId) {
-        KnownCluster known =
-                KnownCluster.newBuilder().setInit(init).setStoreId(storeId).build();
+        KnownCluster known = KnownCluster.newBuilder()
+                .setInit(init)
+                .setStoreId(storeId)
+                .setClusterVersion(init.getFirstVersion())
+                .build();
         KvBatch batch = data.batch();
         ClusterBootstrap.install(init, data, batch);
         batch.put(Family.META, KEY, known.toByteArray());

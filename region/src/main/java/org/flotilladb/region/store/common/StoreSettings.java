@@ -174,7 +174,7 @@ public final class StoreSettings implements Cloneable {
         return with(copy -> copy.foundedByAll = true);
     }
 
-    /** The same for a Store of an older release. For tests. */
+    /** The same for a Store of another release. For tests. */
     public StoreSettings withHighestVersion(int other) {
         return with(copy -> copy.highestVersion = other);
     }

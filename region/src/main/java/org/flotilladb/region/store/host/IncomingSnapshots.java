@@ -7,8 +7,6 @@ import java.util.ArrayList;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Family;
@@ -49,7 +47,6 @@ public final class IncomingSnapshots {
     private final MessageTransport transport;
     private final EventLoop loop;
     private final FailPoints failPoints;
-    private final IntSupplier clusterVersion;
     private final TreeMap<Long, Incoming> byRegion = new TreeMap<>();
     private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
     /** By the address of the sender. Forgotten when no transfer has run for a while. */
@@ -82,8 +79,7 @@ public final class IncomingSnapshots {
             Scheduler scheduler,
             MessageTransport transport,
             EventLoop loop,
-            FailPoints failPoints,
-            IntSupplier clusterVersion) {
+            FailPoints failPoints) {
         this.settings = settings;
         this.data = data;
         this.clock = clock;
@@ -91,7 +87,6 @@ public final class IncomingSnapshots {
         this.transport = transport;
         this.loop = loop;
         this.failPoints = failPoints;
-        this.clusterVersion = clusterVersion;
         this.budgetBytes = settings.bytesPerTick();
     }
 
@@ -239,8 +234,7 @@ public final class IncomingSnapshots {
                     .setSnapshotId(offer.snapshot().getId())
                     .setFamily(Family.forNumber(RegionData.ROWS.get(family).ordinal()))
                     .setFrom(from)
-                    .setMaxBytes(
-                            clusterVersion.getAsInt() >= ClusterVersion.SNAPSHOT_CHUNK_SIZES ? chunkSize.bytes() : 0)
+                    .setMaxBytes(chunkSize.bytes())
                     .build();
             askedNs = clock.nanoTime();
             transport.request(offer.address(), envelope(asked), REQUEST_TIMEOUT_MS, this);

@@ -225,7 +225,7 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
     @Override
     public int clusterVersion() {
         Hosted here = hosted;
-        return here == null ? ClusterVersion.INITIAL : here.placement.clusterVersion();
+        return here == null ? ClusterVersion.OLDEST : here.placement.clusterVersion();
     }
 
     /** Any thread. */

@@ -3,7 +3,6 @@ package org.flotilladb.region.store.maintenance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.region.runtime.Clock;
@@ -150,8 +149,7 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
                 ? null
                 : peer.heartbeat(settings.members().peerDownNs())
                         .addAllSplitKeys(splits.keys(peer))
-                        .setUnmeasured(
-                                !peer.load().isMeasured() && audience.clusterVersion() >= ClusterVersion.REGION_SIZES)
+                        .setUnmeasured(!peer.load().isMeasured())
                         .build();
     }
 

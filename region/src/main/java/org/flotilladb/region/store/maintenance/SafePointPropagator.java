@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.ReadRange;
@@ -123,11 +122,11 @@ public final class SafePointPropagator {
         if (++ticks % ASK_EVERY_TICKS != 0 || !cluster.isKnown()) {
             return;
         }
-        SafePointRequest.Builder request = SafePointRequest.newBuilder().setSafePoint(safePoint);
-        if (cluster.clusterVersion() >= ClusterVersion.COMPACTION) {
-            request.setWanted(wanted == Long.MAX_VALUE ? 0 : wanted).setForced(forced > forcedSettled ? forced : 0);
-        }
-        request.setShortOfSpace(regions.disk().isShortOfSpace() && cluster.clusterVersion() >= ClusterVersion.HISTORY);
+        SafePointRequest.Builder request = SafePointRequest.newBuilder()
+                .setSafePoint(safePoint)
+                .setWanted(wanted == Long.MAX_VALUE ? 0 : wanted)
+                .setForced(forced > forcedSettled ? forced : 0)
+                .setShortOfSpace(regions.disk().isShortOfSpace());
         wanted = Long.MAX_VALUE;
         TreeMap<Long, Long> reported = new TreeMap<>();
         unreported.values().removeIf(peer -> !isResolved(peer));

@@ -8,8 +8,6 @@ public interface ClusterDirectory {
 
     String addressOf(long storeId);
 
-    int clusterVersion();
-
     /** Whether the peers of a Store have no rows. The result may be outdated for other Stores than this one. */
     boolean isWitness(long storeId);
 

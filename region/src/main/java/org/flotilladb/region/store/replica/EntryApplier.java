@@ -100,7 +100,7 @@ final class EntryApplier implements StateMachine {
 
     @Override
     public boolean allowsRandomTerms() {
-        return replica.allowsRandomTerms() && !store.failPoints().hit("terms-repeat");
+        return !store.failPoints().hit("terms-repeat");
     }
 
     /** An entry that commits a merge waits until the source's peer on this Store has applied its preparation. */

@@ -362,7 +362,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
 
     private List<DownPeer> downPeers(long downAfterNs) {
         // The peers of a hibernated group send nothing.
-        return group().node().isResting()
+        return group().node().isHibernated()
                 ? List.of()
                 : liveness().down(region(), peerId(), store.clock().nanoTime(), downAfterNs);
     }

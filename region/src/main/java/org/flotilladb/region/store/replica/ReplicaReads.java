@@ -217,7 +217,7 @@ public final class ReplicaReads {
         if (leaseRequested) {
             leaseRequested = false;
             replica.node().wantReplicaLease(false);
-            replica.node().giveBackReplicaLease(nowNs);
+            replica.node().releaseReplicaLease(nowNs);
             return true;
         }
         return false;

@@ -1,7 +1,6 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.function.LongPredicate;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionResponse;
@@ -139,9 +138,5 @@ final class ReplicaState {
     /** Whether a peer is on an unresponsive Store. The group may hibernate without it. */
     boolean isUnreachable(long id) {
         return isUnresponsive.test(liveness.storeOf(region, id));
-    }
-
-    boolean allowsRandomTerms() {
-        return cluster.clusterVersion() >= ClusterVersion.RANDOM_TERMS;
     }
 }

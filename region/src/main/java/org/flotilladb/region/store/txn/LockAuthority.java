@@ -7,8 +7,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ConfirmGuardsRequest;
 import org.flotilladb.proto.JudgeLocksRequest;
 import org.flotilladb.proto.OverdueLocks;
@@ -33,7 +31,6 @@ public final class LockAuthority {
     }
 
     private final BiConsumer<PlacementRequest, Consumer<PlacementResponse>> placement;
-    private final IntSupplier clusterVersion;
     private final LeaseClock leases;
     private final Executor loop;
     private final FailPoints failPoints;
@@ -51,20 +48,13 @@ public final class LockAuthority {
     /** @param placement sends a request to the leader. The response arrives in the loop, possibly within the call, or never */
     public LockAuthority(
             BiConsumer<PlacementRequest, Consumer<PlacementResponse>> placement,
-            IntSupplier clusterVersion,
             LeaseClock leases,
             Executor loop,
             FailPoints failPoints) {
         this.placement = placement;
-        this.clusterVersion = clusterVersion;
         this.leases = leases;
         this.loop = loop;
         this.failPoints = failPoints;
-    }
-
-    /** Whether all nodes know leases of processes and copies of locks. */
-    boolean isInUse() {
-        return clusterVersion.getAsInt() >= ClusterVersion.LASTING_LOCKS;
     }
 
     // ---- overdue locks ---------------------------------------------------------------------------------------------
@@ -159,9 +149,5 @@ public final class LockAuthority {
     /** Runs the action in the loop after the next confirmation. It replaces an earlier one of the Region. */
     void afterConfirmation(long regionId, Runnable resume) {
         waiting.put(regionId, resume);
-    }
-
-    int clusterVersion() {
-        return clusterVersion.getAsInt();
     }
 }

@@ -60,7 +60,7 @@ public final class LockCopies {
      * @return false if some still lack their copy, so that the change must be tried again later
      */
     public boolean copyFrom(byte[] start) {
-        if (!txn.authority.isInUse() || store.failPoints().hit("locks-not-handed-over")) {
+        if (store.failPoints().hit("locks-not-handed-over")) {
             return true;
         }
         List<byte[]> keys = new ArrayList<>();

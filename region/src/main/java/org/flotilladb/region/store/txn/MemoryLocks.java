@@ -26,7 +26,7 @@ final class MemoryLocks {
         final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         private final byte[] primary;
 
-        /** Null for a client of an earlier release, whose locks end when they are overdue. */
+        /** Null if the request has named none. The locks then end when they are overdue. */
         LockOwner process;
 
         long ttlMs;

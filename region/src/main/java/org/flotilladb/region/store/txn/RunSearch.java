@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.flotilladb.base.Optimization;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
@@ -43,7 +42,6 @@ final class RunSearch {
         if (keys.size() <= minKeys
                 || !request.getOnePhase()
                 || store.settings().commits().skipsLog()
-                || txn.authority.clusterVersion() < ClusterVersion.SORTED_RUNS
                 || Optimization.SORTED_RUNS.isOff()) {
             return List.of();
         }

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MergeState;
 import org.flotilladb.proto.MergedRegion;
 import org.flotilladb.proto.Peer;
@@ -297,12 +296,6 @@ class MergeCheckTest {
     @Test
     void splitOfAnAdministratorStays() {
         staysApart(left, right.toBuilder().setKeepsStart(true).build(), 100, 0);
-    }
-
-    @Test
-    void nothingIsMergedDuringAnUpgrade() {
-        engine.clusterVersion(ClusterVersion.REGION_SIZES - 1);
-        staysApart(left, right, 100, 0);
     }
 
     @Test

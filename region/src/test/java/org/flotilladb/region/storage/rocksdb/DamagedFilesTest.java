@@ -213,13 +213,13 @@ class DamagedFilesTest {
     @Test
     void leaderThatFindsDamageWhileMeasuringIsReplaced() throws IOException {
         fill(3);
-        StoresOnDisk before = new StoresOnDisk(directory, 3, CheckSettings.ON_DEMAND);
-        before.await("the Region is led", () -> before.leader() != 0);
-        int leader = before.leader();
-        before.close();
+        int leader = 1;
         flip(files(data(leader), ".sst").get(0), 0.02);
         StoresOnDisk life = new StoresOnDisk(directory, 3, CheckSettings.ON_DEMAND);
-        life.await("the damage is found", () -> !life.usesOriginalReplica(leader));
+        life.await("the damage is found", () -> {
+            life.moveLeaderTo(leader);
+            return !life.usesOriginalReplica(leader);
+        });
         assertNull(life.stores.get(leader - 1).failure(), "other nodes have the lost rows, so the Store continues");
         assertEquals(0, life.refused());
         life.close();

@@ -15,6 +15,8 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.flotilladb.proto.MoveLeaderRequest;
+import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -143,6 +145,16 @@ final class StoresOnDisk {
             }
         }
         return 0;
+    }
+
+    /** Asks the Placement Driver, which may refuse it for now. */
+    void moveLeaderTo(int node) {
+        PlacementRequest move = PlacementRequest.newBuilder()
+                .setMoveLeader(MoveLeaderRequest.newBuilder()
+                        .setRegionId(1)
+                        .setToStoreId(stores.get(node - 1).storeId()))
+                .build();
+        stores.forEach(store -> store.place(move, response -> {}));
     }
 
     /** Null if the Region has no leader. */

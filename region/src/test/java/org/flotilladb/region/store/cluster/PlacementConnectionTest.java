@@ -75,7 +75,7 @@ class PlacementConnectionTest {
 
         @Override
         public int clusterVersion() {
-            return ClusterVersion.INITIAL;
+            return ClusterVersion.OLDEST;
         }
 
         @Override

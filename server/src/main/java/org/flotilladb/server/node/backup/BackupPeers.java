@@ -12,7 +12,6 @@ import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeBackupRequest;
@@ -34,14 +33,6 @@ final class BackupPeers {
         this.transport = transport;
         this.cluster = cluster;
         this.store = store;
-    }
-
-    boolean knowRequests() {
-        return store.clusterVersion() >= ClusterVersion.NODE_BACKUPS;
-    }
-
-    boolean knowOrderlyStop() {
-        return store.clusterVersion() >= ClusterVersion.ORDERLY_STOP;
     }
 
     /** From the knowledge of this node, so it needs no majority. */

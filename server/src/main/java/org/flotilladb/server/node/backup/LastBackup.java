@@ -133,9 +133,7 @@ final class LastBackup implements NodeDeparture.DataRescue {
     @Override
     public CompletableFuture<Boolean> prepare() {
         isEnding = true;
-        return peers.knowRequests()
-                ? BackupPeers.onOwnThread(schedules::prepareLast)
-                : CompletableFuture.completedFuture(false);
+        return BackupPeers.onOwnThread(schedules::prepareLast);
     }
 
     @Override

@@ -129,7 +129,7 @@ public final class NodeBackups implements AutoCloseable {
         @Override
         public String checkAtOtherNodes(long database, long backupMs) {
             List<StoreLine> voters = peers.find().orElse(List.of()).stream()
-                    .filter(other -> peers.knowRequests() && other.placement() && other.alive())
+                    .filter(other -> other.placement() && other.alive())
                     .toList();
             return peers
                     .ask(
@@ -244,7 +244,7 @@ public final class NodeBackups implements AutoCloseable {
      * @param endWrites closes what still writes in this process
      */
     public void storeChanges(Runnable endWrites) {
-        if (last.isStopping() && peers.knowOrderlyStop()) {
+        if (last.isStopping()) {
             stop.run(!places.isEmpty(), endWrites);
         } else if (store.tryTimestamp() >= 0 && !store.gate().isFrozen() && pendingCopies.isEmpty()) {
             schedules.storeChanges(() -> peers.find().filter(List::isEmpty).isPresent());

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
@@ -23,39 +22,20 @@ public final class CopyIdentity {
 
     /** Whether this start makes a copy of the directory. It must then send no message before {@link #atStart}. */
     public static boolean isNewCopy(DataDirectory directory, Map<String, RestoreSource> restores) {
-        return directory.storeId() != 0
-                && !directory.copies().orElse(Set.of()).containsAll(copies(directory, restores));
+        return directory.storeId() != 0 && !directory.copies().containsAll(copies(directory, restores));
     }
 
     /**
      * Gives the directory of a new copy its identity. Durable on return. {@link ClusterRecord#follow} must then do so in the data.
      *
-     * @param known the record in the data; null if there is none
-     * @param named the address of this node, and those that its settings name
      * @return whether the directory has a new identity
      */
-    public static boolean atStart(
-            DataDirectory directory,
-            Map<String, RestoreSource> restores,
-            KnownCluster known,
-            Collection<String> named) {
-        // An earlier release has not recorded whether it ran a copy. If that copy is upgraded node by node, it must
-        // stay one cluster.
-        boolean separates =
-                isNewCopy(directory, restores) && (directory.copies().isPresent() || !namesMember(known, named));
+    public static boolean atStart(DataDirectory directory, Map<String, RestoreSource> restores) {
+        boolean separates = isNewCopy(directory, restores);
         directory.setCopies(
                 copies(directory, restores),
                 separates ? ClusterRecord.idOfCopy(directory.clusterId()) : directory.clusterId());
         return separates;
-    }
-
-    public static boolean namesMember(KnownCluster known, Collection<String> named) {
-        Set<String> members = new HashSet<>();
-        if (known != null) {
-            members.addAll(known.getInit().getNodeAddressesList());
-            known.getStoresList().forEach(store -> members.add(store.getAddress()));
-        }
-        return !Collections.disjoint(members, named);
     }
 
     /** The places from which this node makes copies. */
@@ -103,7 +83,7 @@ public final class CopyIdentity {
 
     /** The recorded copies, changed by these settings. */
     private static Set<String> copies(DataDirectory directory, Map<String, RestoreSource> restores) {
-        Set<String> names = new HashSet<>(directory.copies().orElse(Set.of()));
+        Set<String> names = new HashSet<>(directory.copies());
         restores.forEach((database, source) -> {
             if (source.mode() == RestoreSource.Mode.COPY) {
                 names.add(database);

@@ -5,7 +5,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.flotilladb.driver.jdbc.DriverVersion;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport.Failure;
@@ -81,16 +80,14 @@ public final class NodeHandshake implements HandshakePolicy {
 
     @Override
     public Handshake own() {
-        return Handshake.newBuilder()
+        return HandshakePolicy.ofThisRelease()
                 .addAllPeers(directory.clusterId() == 0 ? peers : List.of())
-                .setProtocolVersion(PROTOCOL_VERSION)
                 .setClusterId(directory.clusterId())
                 .setStoreId(directory.storeId())
                 .setNodeId(nodeId)
                 .setPeersHash(listHash)
                 .setSoftware(DriverVersion.VERSION)
                 .setAddress(address())
-                .setHighestVersion(ClusterVersion.HIGHEST)
                 .setStartedMs(startedMs)
                 .setStartId(startId)
                 .build();
@@ -98,9 +95,9 @@ public final class NodeHandshake implements HandshakePolicy {
 
     @Override
     public String rejectionReason(Handshake remote) {
-        String protocol = HandshakePolicy.otherProtocol(remote);
-        if (protocol != null) {
-            return protocol;
+        String release = HandshakePolicy.otherRelease(remote);
+        if (release != null) {
+            return release;
         }
         long ownCluster = directory.clusterId();
         if (remote.getNodeId() == 0 && remote.getStoreId() == 0) {
@@ -140,7 +137,7 @@ public final class NodeHandshake implements HandshakePolicy {
                 && remote.getStartId() != startId;
     }
 
-    /** Both twins compare the same numbers, so exactly one stops, whatever their clocks say. An earlier release sends 0, and continues. */
+    /** Both twins compare the same numbers, so exactly one stops, whatever their clocks say.  */
     private void stopIfLater(Handshake twin) {
         if (startedMs > twin.getStartedMs() || (startedMs == twin.getStartedMs() && startId > twin.getStartId())) {
             fatal.accept(
@@ -190,7 +187,7 @@ public final class NodeHandshake implements HandshakePolicy {
     private Failure otherCluster(String address, Handshake remote) {
         long ownCluster = directory.clusterId();
         boolean other = ownCluster != 0 && remote.getClusterId() != 0 && remote.getClusterId() != ownCluster;
-        return !other || HandshakePolicy.otherProtocol(remote) != null
+        return !other || HandshakePolicy.otherRelease(remote) != null
                 ? null
                 : new Failure(
                         Failure.Kind.OTHER_CLUSTER,

@@ -6,7 +6,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.base.threads.Waits;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.region.store.Store;
@@ -159,9 +158,6 @@ public final class NodeDeparture {
     }
 
     private HandOverState moveVotes() {
-        if (!ephemeral && store.clusterVersion() < ClusterVersion.HAND_OVER) {
-            return HandOverState.HAND_OVER_NONE;
-        }
         Limits limits = ephemeral ? EPHEMERAL : PERMANENT;
         store.enter(StorePhase.PHASE_ENDING);
         if (await(ephemeral ? limits.silentMs : STEP_MS, () -> store.handOverState() != HandOverState.HAND_OVER_NONE)) {
@@ -182,10 +178,7 @@ public final class NodeDeparture {
                     "THE DATA ARE LOST WHEN THIS NODE STOPS: no other node stays to take them over, and its directory is ephemeral. It takes no last backup, which needs a schedule and a majority of the nodes. Only an earlier backup, or the directories of the nodes that stopped last, can bring them back");
         } else {
             LOG.error(
-                    "This node stops with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority, and then takes no last backup",
-                    store.clusterVersion() < ClusterVersion.HAND_OVER
-                            ? "other nodes run an older release"
-                            : "the other nodes have not taken them over in time");
+                    "This node stops with its votes, although its directory is ephemeral: the other nodes have not taken them over in time. The cluster stops if it loses its majority, and then takes no last backup");
         }
     }
 

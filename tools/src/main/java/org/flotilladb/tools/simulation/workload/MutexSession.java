@@ -74,8 +74,7 @@ public final class MutexSession extends SessionLoop {
     private CompletableFuture<Void> lockAndWork(Transaction mutex) {
         mutex.plans(WorkloadKeys.bytes(judge.table()));
         return mutex.lockForUpdate(WorkloadKeys.bytes(judge.table() + "m"), LOCK_WAIT_MS, this)
-                // Locks protect nothing else before all nodes are upgraded.
-                .thenCompose(value -> mutex.guardLocks() == 0 ? think() : hold(mutex))
+                .thenCompose(value -> hold(mutex))
                 .thenCompose(done -> random.nextInt(2) == 0 ? commitHolder(mutex) : think());
     }
 

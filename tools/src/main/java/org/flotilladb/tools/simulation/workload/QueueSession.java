@@ -52,10 +52,6 @@ public final class QueueSession extends SessionLoop {
 
     private CompletableFuture<Void> add() {
         Transaction producer = client.begin(true);
-        if (!RowClaim.isPossible(producer)) {
-            // The cluster may never be upgraded.
-            return CompletableFuture.completedFuture(null);
-        }
         long job = judge.newJob();
         producer.insert(WorkloadKeys.bytes(row(job)), new byte[1]);
         producer.put(entry(job), WorkloadKeys.bytes(row(job).substring(ROWS.length())));
@@ -65,10 +61,6 @@ public final class QueueSession extends SessionLoop {
     /** Completes with whether the queue had a free job. */
     public CompletableFuture<Boolean> work() {
         Transaction worker = client.begin(true);
-        if (!RowClaim.isPossible(worker)) {
-            // The response tells the version of the cluster.
-            return client.placement().timestamp().thenApply(ts -> true);
-        }
         QueueOracle.Search search = judge.new Search();
         int limit = 1 + random.nextInt(MAX_TAKEN);
         List<Long> jobs = new ArrayList<>();

@@ -17,9 +17,8 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * @param logSeconds the interval at which the changes are stored; 0 without a log
  */
 record BackupSchedule(String directory, long intervalSeconds, int keep, long sinceMs, long logSeconds) {
-    private static final int FORMAT = 1;
-    /** Earlier releases ignore it. They would take the location for a local path. */
-    private static final int BUCKET_FORMAT = 2;
+    /** Format 1 has the same fields. */
+    private static final int FORMAT = 2;
 
     /** After this time without changes, the next turn of the log writes an empty file to show that its run lives. */
     static final long MAX_SILENCE_MS = 2500;
@@ -43,7 +42,7 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
 
     byte[] toBytes() {
         RowWriter out = new RowWriter();
-        out.number(BackupPaths.isBucket(directory) ? BUCKET_FORMAT : FORMAT);
+        out.number(FORMAT);
         out.text(directory);
         out.number(intervalSeconds);
         out.number(keep);
@@ -57,7 +56,7 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** Returns null for a missing record, and for one in the format of a newer release. */
     static BackupSchedule of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
-        return in == null || in.number() > BUCKET_FORMAT
+        return in == null || in.number() > FORMAT
                 ? null
                 : new BackupSchedule(
                         in.text(),
@@ -70,7 +69,7 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** The schedule that still saves the commits, because the place of its successor has no backup yet; or null. */
     static BackupSchedule findFormer(KeyTransaction reader, long database) {
         BackupSchedule former = of(reader.get(CatalogKeys.formerSchedule(database)));
-        // An earlier release ends a move without deleting the key.
+        // A stored key may have outlived its move.
         ScheduleState state =
                 former == null ? null : ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
         return state != null && state.backupMs() == 0 && state.formerPlace().equals(former.directory) ? former : null;

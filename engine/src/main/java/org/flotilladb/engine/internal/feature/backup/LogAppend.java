@@ -152,16 +152,14 @@ final class LogAppend implements Closeable {
 
     private void writeHeld(Content content) throws IOException {
         if (out == null) {
-            // A node of commit eea2778a would overlook a file with the newer parts of a name.
-            boolean isUpgraded = keySpace.allowsBackupRuns();
             name = new LogFile(
                     before.identity(),
                     timeMs,
                     before.upToTs(),
                     now.position(now.nowTs()),
                     before.lastName().isEmpty(),
-                    isUpgraded ? content : Content.COMMITS,
-                    isUpgraded && isLast);
+                    content,
+                    isLast);
             file = name.in(history.place()).place().create(name.name());
             var header =
                     BackupFile.Header.ofLog(name, source.startName(), new Lineage(before.identity(), 0, "", 0), seal);

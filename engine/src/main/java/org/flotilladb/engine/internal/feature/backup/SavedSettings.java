@@ -20,9 +20,6 @@ final class SavedSettings {
 
     static void save(BackupSource source) {
         KeySpace keySpace = source.transactions().keySpace();
-        if (!keySpace.allowsBackupRuns()) {
-            return;
-        }
         RowWriter out = new RowWriter();
         out.number(keySpace.isCluster() ? 0 : 1);
         keySpace.clusterAdmin()

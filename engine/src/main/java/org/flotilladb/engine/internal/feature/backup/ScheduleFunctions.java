@@ -52,10 +52,6 @@ public final class ScheduleFunctions {
                 new BackupSchedule(place.toString(), intervalSeconds, keep, System.currentTimeMillis(), logSeconds);
         BackupErrors.converted(place, () -> {
             AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
-            if (schedule.hasLog()) {
-                // Throws until the upgrade of the cluster has ended.
-                database.keySpace().history().now();
-            }
             return null;
         });
         BackupSchedule before = BackupSource.of(database).schedule();

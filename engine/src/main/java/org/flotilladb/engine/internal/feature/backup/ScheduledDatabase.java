@@ -229,10 +229,6 @@ final class ScheduledDatabase {
     private ScheduleState checkPlace(BackupSchedule schedule, ScheduleState state, boolean isBackupDue) {
         try {
             return BackupErrors.converted(schedule.directory(), () -> {
-                if (schedule.hasLog()) {
-                    // Throws until a new or upgraded cluster has its version.
-                    host.keySpace().history().now();
-                }
                 RunHistory history = requirePlace(schedule, state, false);
                 if (isOutdated(schedule, history)) {
                     return state.checked(

@@ -40,7 +40,6 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  */
 final class Succession {
     private static final long POLL_NS = 2_000_000_000L;
-    private static final int MAX_VERSION_POLLS = 5;
     private static final long NO_LOG = -1;
 
     private final RestorePoint point;
@@ -152,14 +151,12 @@ final class Succession {
         if (former == null) {
             throw BackupErrors.refused("There is no database " + target.database()
                     + " to replace: check the URL. If its directory is lost, use --choose.");
-        } else if (!(target.keySpace().allowsBackupRuns() && isOfThisPlace())) {
+        } else if (!isOfThisPlace()) {
             throw BackupErrors.refused("The database " + target.database()
-                    + " is not replaced, because its present state could not be restored again. "
-                    + (target.keySpace().allowsBackupRuns()
-                            ? "It does not keep its backups in " + point.place()
-                                    + ": check the location and the URL. If another run was chosen there, first run "
-                                    + RunHistory.takeOverCall(point.place()) + " in this database."
-                            : "Finish the upgrade of all nodes."));
+                    + " is not replaced, because its present state could not be restored again. It does not keep its backups in "
+                    + point.place()
+                    + ": check the location and the URL. If another run was chosen there, first run "
+                    + RunHistory.takeOverCall(point.place()) + " in this database.");
         }
         return former.id();
     }
@@ -232,8 +229,7 @@ final class Succession {
         };
 
         BackupSource restored = BackupSource.of(target.keySpace(), staged.number(), target.database(), clock);
-        boolean continuesLog =
-                inheritance.isHeir() && awaitClusterVersion() && inheritance.writesHere() && canContinue(schedule);
+        boolean continuesLog = inheritance.isHeir() && inheritance.writesHere() && canContinue(schedule);
         LogState formerLog =
                 descent == Descent.GOES_BACK ? saveFormer(inheritance.writesHere(), staged.replacesData()) : null;
         if (inheritance.succeeds()) {
@@ -317,15 +313,6 @@ final class Succession {
             values.endJobs(transaction, id, inheritance.succeeds() && !wasChosen, notes);
             pauseOrNote(transaction, id, inheritance.isHeir());
         });
-    }
-
-    /** A new cluster has its version when all founders have registered, and each timestamp brings it. */
-    private boolean awaitClusterVersion() {
-        for (int polls = 0; polls < MAX_VERSION_POLLS && !target.keySpace().allowsBackupRuns(); polls++) {
-            clock.pause(POLL_NS);
-            target.keySpace().catalogEpoch(true);
-        }
-        return target.keySpace().allowsBackupRuns();
     }
 
     private void noteSchedule(Inheritance inheritance) {

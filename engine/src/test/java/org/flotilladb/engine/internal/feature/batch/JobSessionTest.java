@@ -12,7 +12,6 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.internal.SqlFixture;
-import org.flotilladb.engine.internal.alter.StoredJobs;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -98,42 +97,5 @@ class JobSessionTest {
         String endless = "CREATE TABLE c AS SELECT x FROM SYSTEM_RANGE(1, 1000000000000000) WHERE x / 10500 = 0";
         assertEquals("57014", fails(session, endless).getSQLState());
         check(session, "SELECT STATE FROM FLOTILLA.JOBS WHERE STATE <> 'CANCELLED'", "");
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "DROP USER ann",
-                "ALTER TABLE t RENAME CONSTRAINT first_name TO second_name",
-                "ALTER TABLE parent ADD note VARCHAR"
-            })
-    void violatedForeignKeyThatAnEarlierReleaseHasCommittedIsRemoved(String meanwhile) throws SQLException {
-        SqlDatabase process = sql.process();
-        SqlSession session = sql.session(process);
-        run(
-                session,
-                LARGE_TABLE,
-                PARENT_WITHOUT_LAST,
-                "CREATE USER ann PASSWORD 'a' ADMIN",
-                "ALTER TABLE t ADD CONSTRAINT first_name FOREIGN KEY (id) REFERENCES parent NOCHECK");
-        long id = Long.parseLong(query(session, "CALL DB_OBJECT_ID('CONSTRAINT', 'PUBLIC', 'FIRST_NAME')"));
-        run(session, meanwhile);
-        StoredJobs.continueValidation(process, "ANN", "FIRST_NAME", id);
-        check(session, FOREIGN_KEYS, "0");
-        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE;FAILED");
-    }
-
-    @Test
-    void foreignKeyThatAnEarlierReleaseHasBegunIsCheckedBeforeItsCommit() throws SQLException {
-        SqlDatabase process = sql.process();
-        SqlSession session = sql.session(process);
-        String statement = "ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES parent";
-        run(session, LARGE_TABLE, PARENT_WITHOUT_LAST, "CREATE INDEX ON t(id)");
-        StoredJobs.continueCatchUp(process, SqlFixture.USER, statement);
-        check(session, FOREIGN_KEYS, "0");
-        run(session, "INSERT INTO parent VALUES 120");
-        StoredJobs.continueCatchUp(process, SqlFixture.USER, statement);
-        check(session, FOREIGN_KEYS, "1");
-        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE;FAILED;DONE");
     }
 }

@@ -3,7 +3,6 @@ package org.flotilladb.region.placement.engine.view;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.StoreHeartbeat;
@@ -32,7 +31,6 @@ public final class ClusterView {
     private final RegionTable regions;
     private final FailPoints failPoints;
     private PlacementPolicy policy = PlacementPolicy.DEFAULT;
-    private int version = ClusterVersion.HIGHEST;
     private long nowNs;
     private boolean leadersSpread;
 
@@ -65,14 +63,6 @@ public final class ClusterView {
 
     public PlacementPolicy policy() {
         return policy;
-    }
-
-    public void version(int clusterVersion) {
-        version = clusterVersion;
-    }
-
-    public int version() {
-        return version;
     }
 
     public RegionTable regions() {

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.definition;
+package org.flotilladb.engine.internal.earlier;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.h2.engine.DbObject;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.definition;
+package org.flotilladb.engine.internal.earlier;
 
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;

@@ -1,8 +1,10 @@
-package org.flotilladb.engine.internal.definition;
+package org.flotilladb.engine.internal.earlier;
 
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.internal.definition.Definition;
+import org.flotilladb.engine.internal.definition.DefinitionLoader.Attempt;
 import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 import org.h2.message.DbException;
@@ -10,21 +12,14 @@ import org.h2.util.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites the definitions that an earlier version of H2 has stored and the present one rejects. This happens at each load, so the stored text
- * stays as the instances of earlier releases expect it. They can also read the new text, which H2 stores when it next changes the object. Stateless.
+ * Rewrites the definitions that an earlier version of H2 has stored and the present one rejects. This happens at each load. H2 stores the
+ * new text when it next changes the object. Stateless.
  */
-final class EarlierSyntax {
-    /** Loads a text. */
-    interface Attempt {
-        /** Returns null after a success. */
-        @Nullable
-        DbException errorOf(String sql);
-    }
-
+public final class EarlierSyntax {
     private EarlierSyntax() {}
 
-    /** Returns whether another text has loaded in place of one that has failed with this error. */
-    static boolean loadRewritten(Database database, String stored, DbException firstError, Attempt attempt) {
+    /** See {@link org.flotilladb.engine.internal.definition.DefinitionLoader.Rewriter}. */
+    public static boolean loadRewritten(Database database, String stored, DbException firstError, Attempt attempt) {
         if (firstError.getErrorCode() != ErrorCode.DUPLICATE_TABLE_ALIAS_1) {
             return retryWithNextval(stored, firstError, attempt) == null;
         }

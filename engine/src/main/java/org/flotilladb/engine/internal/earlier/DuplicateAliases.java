@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.definition;
+package org.flotilladb.engine.internal.earlier;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.internal.definition.Definition;
 import org.h2.api.ErrorCode;
 import org.h2.jdbc.JdbcException;
 import org.h2.message.DbException;
