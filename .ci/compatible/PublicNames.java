@@ -8,7 +8,7 @@ import picocli.CommandLine;
 
 /** Prints the public names of the build on the class path, one in a line. The arguments are names of SQL functions. */
 public class PublicNames {
-    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/((raft/|junit/|testcontainers/)?[^/-]+|spring/OnChange)\\.class");
+    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/((raft/|junit/|testcontainers/)?[^/-]+|spring/OnChange|micrometer/FlotillaMetrics)\\.class");
     private static final Pattern OWN_TYPE = Pattern.compile("org\\.flotilladb\\.([a-z]\\w*\\.)*[A-Z][\\w$]*");
     /** H2's errors for an unknown function and for a wrong number of arguments. */
     private static final Set<Integer> NO_SUCH_FUNCTION = Set.of(90022, 90087, 7001);
@@ -27,10 +27,7 @@ public class PublicNames {
             for (String function : functions) {
                 printFunction(connection, function);
             }
-            List<String> tables = new ArrayList<>(List.of("FLOTILLA_STATUS()", "FLOTILLA_CHECK()", "FLOTILLA_REGIONS('T')"));
-            if (List.of(functions).contains("FLOTILLA_CHANGES")) {
-                tables.add("FLOTILLA_CHANGES(NULL, NULL)");
-            }
+            List<String> tables = new ArrayList<>(List.of("FLOTILLA_STATUS()", "FLOTILLA_CHECK()", "FLOTILLA_REGIONS('T')", "FLOTILLA_CHANGES(NULL, NULL)"));
             ResultSet listed = connection.getMetaData().getTables(null, "FLOTILLA", null, null);
             while (listed.next()) {
                 tables.add("FLOTILLA." + listed.getString("TABLE_NAME"));
@@ -97,14 +94,9 @@ public class PublicNames {
         return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
     }
 
-    /** The earlier commits list their commands in an annotation. Later ones add only those that a call needs. */
+    /** The command line adds only the commands that a call needs, and all of them for an empty name. */
     private static CommandLine allCommands() throws ReflectiveOperationException {
-        Class<?> main = Class.forName("org.flotilladb.server.cli.Main");
-        CommandLine declared = new CommandLine(main);
-        if (!declared.getSubcommands().isEmpty()) {
-            return declared;
-        }
-        Method forName = main.getDeclaredMethod("commandLine", String.class);
+        Method forName = Class.forName("org.flotilladb.server.cli.Main").getDeclaredMethod("commandLine", String.class);
         forName.setAccessible(true);
         return (CommandLine) forName.invoke(null, "");
     }

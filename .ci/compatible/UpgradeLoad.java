@@ -9,7 +9,7 @@ import org.flotilladb.tools.history.*;
 import org.flotilladb.tools.history.check.HistoryCheckers;
 
 /**
- * Runs a workload and a script without a pause until the standard input ends, and checks the history of the workload.
+ * Runs a workload and a script without a pause until it reads the line "end", and checks the history of the workload.
  * The input has one line for each step of the upgrade. The answer to a line follows when a fixed number of further
  * transactions has committed, and the script has run from its start to its end. Arguments: the URL, the script.
  */
@@ -31,8 +31,8 @@ public class UpgradeLoad {
             run.prepare();
             run.start();
             CompletableFuture<Void> script = CompletableFuture.runAsync(() -> repeat(args[0], Path.of(args[1])));
-            for (Scanner steps = new Scanner(System.in); steps.hasNextLine(); ) {
-                String step = steps.nextLine();
+            Scanner steps = new Scanner(System.in);
+            for (String step; !(step = steps.nextLine()).equals("end"); ) {
                 int wanted = run.okCount() + COMMITS_PER_STEP;
                 int wantedRuns = scriptRuns.get() + 2;
                 run.awaitOk(wanted, STEP_LIMIT_MS);
@@ -54,7 +54,10 @@ public class UpgradeLoad {
         }
         HistoryReport report = new HistoryReport(history, HistoryCheckers.check(history));
         report.print(System.err);
-        System.exit(report.isGood() && CONFLICTS.containsAll(HistorySummary.of(history).errors().keySet()) ? 0 : 1);
+        if (report.isGood() && CONFLICTS.containsAll(HistorySummary.of(history).errors().keySet())) {
+            System.out.println("the history is correct, and no request has failed");
+        }
+        System.exit(0);
     }
 
     private static void repeat(String url, Path script) {

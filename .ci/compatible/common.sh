@@ -1,13 +1,16 @@
 # Shared by .ci/compatibility and .ci/upgrade: a scratch directory, the command line of any build, and a cluster of three
-# nodes. The caller sets first_port and commit.
+# nodes. The caller sets first_port.
+# Programs of this commit keep working, and its cluster upgrades under load.
+BASELINE=c5a80720
 scratch=$(mktemp -d)
-jvm=(java -ea:org.flotilladb... -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1)
+jvm=(java -ea:org.flotilladb... --enable-native-access=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+  -Dlogback.configurationFile=org/flotilladb/server/cli/logback-cli.xml)
 addresses=(127.0.0.1:$first_port 127.0.0.1:$((first_port + 1)) 127.0.0.1:$((first_port + 2)))
 nodes=$(IFS=,; echo "${addresses[*]}")
 # The limits are for failures only. A slow machine stays far below them.
 cluster="jdbc:flotilla://$nodes/main;OPERATION_TIMEOUT_MS=300000"
 WAIT_LIMIT_SECONDS=300
-declare -A pid=()
+declare -A pid=() questions=() answers=()
 
 end() {
   local code=$?
@@ -22,12 +25,6 @@ fail() {
   echo "$1" >&2
   exit 1
 }
-
-# The commits that lack a feature are listed, so a further commit needs no change here.
-has_backup_schedules() { [[ ${commit:?} != 21339fb && $commit != 537623e ]]; }
-has_changes() { has_backup_schedules && [ "$commit" != 71d5b55e ]; }
-has_layouts() { has_changes && [ "$commit" != eea2778a ]; }
-has_runs() { has_layouts; }
 
 # Dozens of JVMs start, most of them with the classes that ./flotilla has prepared for sharing. Those of an earlier commit ignore the file.
 share_classes() { jvm+=(-XX:SharedArchiveFile="$(ls -t "$PWD"/target/flotilla/classes-*.jsa | head -n 1)" '-Xlog:cds*=off'); }
@@ -67,4 +64,31 @@ await() { # command
 await_start() { # indexes
   local index
   for index in "$@"; do await test -s "$scratch/n$index.started"; done
+}
+
+compile() { javac -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -proc:none -nowarn -cp "$1" -d "$2" "${@:3}"; } # class path, folder, sources
+
+# Starts a program that answers each line of its input with one line. Its working directory is the scratch directory.
+start_program() { # name, class path, class, arguments
+  local to from
+  mkfifo "$scratch/$1".{in,out}
+  (cd "$scratch" && exec "${jvm[@]}" "${UNVERIFIED[@]}" -cp "${@:2}" <"$1.in" >"$1.out" 2>"$1.log") &
+  pid[$1]=$!
+  exec {to}>"$scratch/$1.in" {from}<"$scratch/$1.out"
+  questions[$1]=$to answers[$1]=$from
+}
+
+# Prints the answer of a program.
+ask() { # name, line
+  local answer
+  echo "$2" >&"${questions[$1]}"
+  read -r answer <&"${answers[$1]}" || fail "$1 has ended: $2"
+  echo "$answer"
+}
+
+# Runs a command in the program Commands, which spares the start of a JVM.
+command_of() { # name of the program, file to read, file to write, arguments
+  local line
+  line=$(IFS=$'\t'; echo "${*:2}")
+  [ "$(ask "$1" "${line//$'\n'/ }")" = 0 ] || { echo "this has failed: flotilla ${*:4}" >&2; return 1; }
 }

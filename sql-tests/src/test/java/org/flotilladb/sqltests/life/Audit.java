@@ -23,9 +23,6 @@ final class Audit {
     /** Of all products. */
     int price;
 
-    /** Until an upgrade has ended, a lock may end with its leader. The runs up to this one are not checked. */
-    long uncheckedRuns;
-
     int resets;
 
     Audit(Client admin, Ledger ledger) {
@@ -123,25 +120,23 @@ final class Audit {
         require(runs.contains(acknowledgedRun) || acknowledgedRun == 0, "the run " + acknowledgedRun + " is missing");
         for (int i = 1; i < runs.size(); i++) {
             require(
-                    runs.get(i) <= uncheckedRuns || runs.get(i) == runs.get(i - 1) + 1,
+                    runs.get(i) == runs.get(i - 1) + 1,
                     "the run " + runs.get(i) + " follows " + runs.get(i - 1) + ": two instances have had the lock");
         }
     }
 
     /** Waits for the work in the background on all that is committed by now. */
-    void awaitWork(boolean hasNewFeatures) throws Exception {
+    void awaitWork() throws Exception {
         Set<Long> tokens = ledger.storedTokens();
         long run = ledger.highestRun();
         await(() -> "the next run", () -> ledger.highestRun() > run);
         awaitGone("SELECT token FROM tasks", tokens);
-        if (hasNewFeatures) {
-            await(
-                    () -> "the mails of " + ledger.unmailed(tokens),
-                    () -> ledger.unmailed(tokens).isEmpty());
-            require(resets == 0 || ledger.resets() > 0, "the subscriber has not heard of the restore");
-            require(resets > 0 || ledger.resets() == 0, "the subscriber has got a RESET without a restore");
-            awaitGone("SELECT token FROM visits WHERE MOD(token, 2) = 0", tokens);
-        }
+        await(
+                () -> "the mails of " + ledger.unmailed(tokens),
+                () -> ledger.unmailed(tokens).isEmpty());
+        require(resets == 0 || ledger.resets() > 0, "the subscriber has not heard of the restore");
+        require(resets > 0 || ledger.resets() == 0, "the subscriber has got a RESET without a restore");
+        awaitGone("SELECT token FROM visits WHERE MOD(token, 2) = 0", tokens);
     }
 
     private void awaitGone(String query, Set<Long> tokens) throws Exception {

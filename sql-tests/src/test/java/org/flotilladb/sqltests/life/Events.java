@@ -52,13 +52,13 @@ final class Events {
         Thread.sleep(1000L * minSeconds + random.nextInt(1000 * (maxSeconds - minSeconds)));
     }
 
-    void deploy(Random random, boolean mails) throws Exception {
+    void deploy(Random random) throws Exception {
         Fleet.Release before = fleet.release();
         int version = before.version() + 1;
         String sql = MIGRATIONS.get(random.nextInt(MIGRATIONS.size())).replace("#", "_" + version);
         narrator.accept("release " + version + " migrates: " + sql);
         Files.writeString(folder.resolve("migrations/V" + version + "__step.sql"), sql);
-        fleet.rollOut(new Fleet.Release(before.classPath(), before.settings(), version, mails));
+        fleet.rollOut(new Fleet.Release(before.classPath(), before.settings(), version));
     }
 
     void scale(Random random) throws Exception {

@@ -38,7 +38,7 @@ final class Fleet {
      * @param settings of the URL
      * @param version the number of its last migration
      */
-    record Release(String classPath, String settings, int version, boolean mails) {}
+    record Release(String classPath, String settings, int version) {}
 
     private final Path folder;
     private final Map<String, String> environment;
@@ -84,7 +84,6 @@ final class Fleet {
                     running.classPath,
                     "shop.Shop",
                     "--shop.start=" + start,
-                    "--shop.mails=" + running.mails,
                     "--logging.file.name=" + machine + ".log",
                     "--spring.flyway.locations=classpath:db/migration,filesystem:migrations",
                     "--spring.flyway.target=" + running.version,

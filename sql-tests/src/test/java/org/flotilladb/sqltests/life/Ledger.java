@@ -50,7 +50,6 @@ final class Ledger {
 
     private final Map<Long, Order> orders = new HashMap<>();
     private final Set<Long> mailed = new HashSet<>();
-    private final Set<Long> waived = new HashSet<>();
     private final Map<String, Integer> errors = new TreeMap<>();
     private final List<String> violations = new ArrayList<>();
     private long highestRun;
@@ -156,11 +155,6 @@ final class Ledger {
         highestRun = 0;
     }
 
-    /** The orders from before the first subscription need no mail. */
-    synchronized void waiveMails() {
-        waived.addAll(orders.keySet());
-    }
-
     /** Returns some of the orders whose mail has not been sent. */
     synchronized List<Long> unmailed(Set<Long> tokens) {
         for (long token : mailed) {
@@ -168,10 +162,7 @@ final class Ledger {
                     orders.containsKey(token) && orders.get(token).outcome != Outcome.ABSENT,
                     "the refused order " + token + " was mailed");
         }
-        return tokens.stream()
-                .filter(token -> !mailed.contains(token) && !waived.contains(token))
-                .limit(5)
-                .toList();
+        return tokens.stream().filter(token -> !mailed.contains(token)).limit(5).toList();
     }
 
     synchronized int resets() {

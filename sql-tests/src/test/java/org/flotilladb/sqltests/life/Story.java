@@ -55,14 +55,6 @@ public final class Story {
     private static final Set<Event> DEEDS = EnumSet.range(Event.DEPLOYMENT, Event.TOTAL_LOSS);
     private static final Set<Event> FAULTS = EnumSet.range(Event.KILL, Event.BUCKET_OUTAGE);
     private static final Set<Event> WITHOUT_FAULT = EnumSet.range(Event.COPY, Event.TOTAL_LOSS);
-    private static final Set<Event> NEEDING_UPGRADE = EnumSet.of(
-            Event.WRONG_DELETE,
-            Event.COPY,
-            Event.GOING_BACK,
-            Event.OLDER_VOLUMES,
-            Event.SCALING_TO_ZERO,
-            Event.TOTAL_LOSS,
-            Event.BUCKET_OUTAGE);
 
     private final long seed;
     private final Random random;
@@ -77,7 +69,6 @@ public final class Story {
     private final Audit audit;
     private final Reporter reporter;
     private final Events events;
-    private boolean isOld;
 
     interface Action {
         void run() throws Exception;
@@ -101,11 +92,11 @@ public final class Story {
         this.events = new Events(folder, fleet, ledger, audit, admin, reporter, this::tell);
     }
 
-    /** Arguments: a folder; the class paths of the application with this and the earlier release; seed; minutes; {@code old} or an empty text. */
+    /** Arguments: a folder; the class paths of the application with this checkout and with the baseline; seed; minutes. */
     public static void main(String[] args) throws Exception {
         Story story = new Story(Path.of(args[0]), Long.parseLong(args[3]));
         try {
-            story.live(args[1], args[2], Long.parseLong(args[4]), args[5].equals("old"));
+            story.live(args[1], args[2], Long.parseLong(args[4]));
         } catch (Exception | AssertionError e) {
             story.tell("FAILED: " + e);
             System.out.println("\nThe story of seed " + story.seed + " has failed:\n" + String.join("\n", story.lines));
@@ -131,19 +122,15 @@ public final class Story {
         System.out.println(line);
     }
 
-    private void live(String newClassPath, String oldClassPath, long minutes, boolean staysOld) throws Exception {
+    private void live(String newClassPath, String oldClassPath, long minutes) throws Exception {
         String settings = ";BACKUPS=" + bucket.location("shop");
-        isOld = staysOld || seed % 3 == 0;
-        tell("seed " + seed + (isOld ? ", beginning on the earlier release" : ""));
-        fleet.use(
-                isOld
-                        ? new Fleet.Release(oldClassPath, "", 1, false)
-                        : new Fleet.Release(newClassPath, settings, 1, true));
+        boolean upgrades = seed % 3 == 0;
+        tell("seed " + seed + (upgrades ? ", beginning on the baseline" : ""));
+        fleet.use(new Fleet.Release(upgrades ? oldClassPath : newClassPath, settings, 1));
         found();
-        if (isOld && !staysOld) {
-            upgrade(new Fleet.Release(newClassPath, settings, 1, false));
-        } else if (!isOld) {
-            schedule();
+        schedule();
+        if (upgrades) {
+            upgrade(new Fleet.Release(newClassPath, settings, 1));
         }
         while (System.nanoTime() - beganNs < TimeUnit.MINUTES.toNanos(minutes)) {
             chapter();
@@ -172,19 +159,11 @@ public final class Story {
         endChapter();
     }
 
-    /** The steps of docs/internals/compatibility.md, and then a release that uses the new features. */
     private void upgrade(Fleet.Release upgraded) throws Exception {
         happened.add(Event.UPGRADE);
         tell("* " + Event.UPGRADE);
         fleet.rollOut(upgraded);
-        Patience.await(
-                () -> "the new cluster version",
-                () -> admin.refusal("SELECT FLOTILLA_POSITION()").isEmpty());
-        events.deploy(random, true);
-        ledger.waiveMails();
-        audit.uncheckedRuns = ledger.highestRun();
-        isOld = false;
-        schedule();
+        endChapter();
     }
 
     /** Each kind comes once before any comes again. */
@@ -192,7 +171,6 @@ public final class Story {
         Deque<Event> deck = decks.computeIfAbsent(kinds, absent -> new ArrayDeque<>());
         if (deck.isEmpty()) {
             List<Event> shuffled = new ArrayList<>(kinds);
-            shuffled.removeIf(kind -> isOld && NEEDING_UPGRADE.contains(kind));
             Collections.shuffle(shuffled, random);
             deck.addAll(shuffled);
         }
@@ -232,7 +210,7 @@ public final class Story {
 
     private void happen(Event event, Random numbers) throws Exception {
         switch (event) {
-            case DEPLOYMENT -> events.deploy(numbers, !isOld);
+            case DEPLOYMENT -> events.deploy(numbers);
             case SCALING -> events.scale(numbers);
             case LARGE_UPDATE -> events.updateAllProducts();
             case PASSWORD -> reporter.changePassword();
@@ -258,10 +236,8 @@ public final class Story {
         fleet.awaitOrdersOfAll();
         audit.compareState(fleet.release().version());
         reporter.checkLogins();
-        audit.awaitWork(!isOld);
-        if (!isOld) {
-            audit.awaitBackups();
-        }
+        audit.awaitWork();
+        audit.awaitBackups();
         tell("all is there: " + ledger);
     }
 }

@@ -2,13 +2,11 @@ package shop;
 
 import org.flotilladb.Changes;
 import org.flotilladb.spring.OnChange;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
-/** Sends the messages of the outbox as docs/changes.md advises. The releases before the upgrade lack it. */
+/** Sends the messages of the outbox as docs/changes.md advises.  */
 @Component
-@ConditionalOnProperty("shop.mails")
 public class Mailer {
     private final JdbcTemplate jdbc;
 
