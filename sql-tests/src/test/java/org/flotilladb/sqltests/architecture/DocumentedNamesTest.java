@@ -27,7 +27,6 @@ class DocumentedNamesTest {
     private static final Set<String> OTHER_NAMES = Set.of(
             "ConcurrencyFailureException", // Spring
             "Dockerfile",
-            "Progress.State", // inherited
             "TimeoutStopSec", // systemd
             "currentValueFor", // a private field of H2
             "mergeServiceFiles", // Gradle's Shadow plugin
