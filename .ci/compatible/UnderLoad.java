@@ -25,7 +25,10 @@ public class UnderLoad {
         switch (args[0]) {
             case "job" -> changeSchema(args[1].replace("/main", "/" + args[2]), args[3], args[4]);
             case "load" -> load(args[1], Path.of(args[2]), rest);
-            default -> check(args[1], Path.of(args[2]), rest);
+            default -> {
+                check(args[1], Path.of(args[2]), rest);
+                return;
+            }
         }
         Runtime.getRuntime().halt(0);
     }
@@ -103,7 +106,9 @@ public class UnderLoad {
             execute(database.getKey(), "INSERT INTO trips(id, port, miles) VALUES (0, 0, 0); CREATE INDEX IF NOT EXISTS by_miles ON trips(miles)");
             expect(database.getKey(), "SELECT COUNT(*) = " + (ROWS + 1) + " FROM trips USE INDEX (by_miles) WHERE miles >= 0");
             expect(database.getKey(), "SELECT COUNT(*) = 0 FROM FLOTILLA_CHECK() WHERE damage");
+            database.getKey().close();
         }
+        main.close();
     }
 
     private static void expect(Connection connection, String condition) throws SQLException {
