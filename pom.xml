@@ -240,6 +240,8 @@
           <configuration>
             <protoc>${protobuf.version}</protoc>
             <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
+            <!-- The default folder of a checkout that was built before may have a second copy of the sources. -->
+            <outputDirectory>${project.build.directory}/generated-sources/messages</outputDirectory>
           </configuration>
           <executions><execution><goals><goal>generate</goal></goals></execution></executions>
         </plugin>
