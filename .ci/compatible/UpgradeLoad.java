@@ -11,7 +11,7 @@ import org.flotilladb.tools.history.check.HistoryCheckers;
 /**
  * Runs a workload and a script without a pause until it reads the line "end", and checks the history of the workload.
  * The input has one line for each step of the upgrade. The answer to a line follows when a fixed number of further
- * transactions has committed, and the script has run from its start to its end. Arguments: the URL, the script.
+ * transactions has committed, and each line of the script has run. Arguments: the URL, the script.
  */
 public class UpgradeLoad {
     private static final int COMMITS_PER_STEP = 200;
@@ -21,25 +21,27 @@ public class UpgradeLoad {
 
     private static final int MAX_ATTEMPTS = 10;
 
-    private static final AtomicInteger scriptRuns = new AtomicInteger();
+    private static final AtomicInteger linesRun = new AtomicInteger();
     private static volatile boolean isOver;
 
     public static void main(String[] args) throws Exception {
-        var options = new HistoryRun.Options(WorkloadKind.LIST_APPEND, ConsistencyLevel.SNAPSHOT, 4, 1, true);
+        var options = new HistoryRun.Options(WorkloadKind.LIST_APPEND, ConsistencyLevel.SNAPSHOT, 2, 1, true);
         ClientHistory history;
         try (HistoryRun run = new HistoryRun(() -> DriverManager.getConnection(args[0]), options, null)) {
             run.prepare();
             run.start();
-            CompletableFuture<Void> script = CompletableFuture.runAsync(() -> repeat(args[0], Path.of(args[1])));
+            List<String> lines = Files.readAllLines(Path.of(args[1]));
+            CompletableFuture<Void> script = CompletableFuture.runAsync(() -> repeat(args[0], lines));
             Scanner steps = new Scanner(System.in);
             for (String step; !(step = steps.nextLine()).equals("end"); ) {
                 int wanted = run.okCount() + COMMITS_PER_STEP;
-                int wantedRuns = scriptRuns.get() + 2;
+                // The line that runs now has begun before the step.
+                int wantedLines = linesRun.get() + lines.size() + 1;
                 run.awaitOk(wanted, STEP_LIMIT_MS);
                 if (run.okCount() < wanted) {
                     throw new AssertionError("the workload makes no progress: " + step);
                 }
-                for (long leftMs = STEP_LIMIT_MS; scriptRuns.get() < wantedRuns; leftMs -= 100) {
+                for (long leftMs = STEP_LIMIT_MS; linesRun.get() < wantedLines; leftMs -= 100) {
                     if (script.isDone() || leftMs < 0) {
                         script.getNow(null);
                         throw new AssertionError("the script makes no progress: " + step);
@@ -60,14 +62,14 @@ public class UpgradeLoad {
         System.exit(0);
     }
 
-    private static void repeat(String url, Path script) {
+    private static void repeat(String url, List<String> lines) {
         try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
             while (!isOver) {
-                for (String line : Files.readAllLines(script)) {
+                for (String line : lines) {
                     execute(statement, line);
+                    linesRun.incrementAndGet();
                 }
-                scriptRuns.incrementAndGet();
             }
         } catch (Exception e) {
             throw new CompletionException(e);
