@@ -51,6 +51,7 @@ final class StoreDirectories {
             return List.of(path);
         }
         if (present == 0) {
+            DataDirectory.requireRocksDb();
             DataDirectory.checkNoOtherFiles(path);
             note(path, count);
         }

@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.commandline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import javax.tools.ToolProvider;
+import org.flotilladb.server.cli.Main;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.util.Environment;
 
 /** How processes load the native library of RocksDB. */
@@ -121,24 +125,35 @@ class NativeLibraryTest {
         run(0, command);
     }
 
-    @Test
-    void olderRocksDbIsRefusedWithVersionAndRemedy() throws IOException {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        10.10.1 | shell jdbc:flotilla:file:./data;NODES=3 -c COMMIT
+        10.10.1 | shell jdbc:flotilla:node:./data;LISTEN=127.0.0.1:27598 -c COMMIT
+        99.0.0  | server --data data --listen 127.0.0.1:27598
+        """)
+    void untestedRocksDbIsRefusedBeforeAnythingIsWritten(String version, String arguments) throws IOException {
         Path source = Files.writeString(folder.resolve("RocksDB.java"), """
                 package org.rocksdb;
                 public class RocksDB {
                     public static Version rocksdbVersion() { return new Version(); }
                     public static class Version {
-                        public int getMajor() { return 7; }
-                        public int getMinor() { return 9; }
-                        public String toString() { return "7.9.2"; }
+                        public String toString() { return "%s"; }
                     }
-                }""");
+                }""".formatted(version));
         Path classes = folder.resolve("classes");
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-d", "" + classes, "" + source));
-        List<String> command = command("db");
-        command.set(command.indexOf("-cp") + 1, classes + File.pathSeparator + JavaProcess.classPath());
-        String message = run(1, command);
-        assertTrue(message.contains("has version 7.9.2: declare org.rocksdb:rocksdbjni:"), message);
+        List<String> command = JavaProcess.commandOn(
+                classes + File.pathSeparator + JavaProcess.classPath(),
+                Main.class.getName(),
+                List.of(arguments.split(" ")));
+        try (JavaProcess process = JavaProcess.start(folder, command, _ -> {})) {
+            assertNotEquals(0, process.waitFor(TIMEOUT_MS));
+            String errors = String.join("\n", process.errors());
+            for (String part : List.of("has version " + version, "Maven", "Gradle", "Spring Boot")) {
+                assertTrue(errors.contains(part), errors);
+            }
+        }
+        assertFalse(Files.exists(folder.resolve("data")));
     }
 
     @Test

@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.StringJoiner;
-import java.util.stream.Collectors;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
 import org.h2.api.Trigger;
@@ -67,24 +66,6 @@ public final class LinkedGrammar {
                         after);
             }
         }
-    }
-
-    /**
-     * A cascade of H2 2.5 misses the rows that its statement has written, and leaves them without a parent. It finds them after any statement
-     * of a trigger, which ends the snapshot.
-     */
-    public static final class EndsSnapshot implements Trigger {
-        @Override
-        public void fire(Connection connection, Object[] before, Object[] after) throws SQLException {
-            run(connection, "CALL %d", before == null ? after : before);
-        }
-    }
-
-    static String triggersOfReference() {
-        return TABLES.stream()
-                .map(table -> "CREATE TRIGGER " + table + " AFTER INSERT, UPDATE, DELETE ON " + table
-                        + " FOR EACH ROW CALL '" + EndsSnapshot.class.getName() + "'")
-                .collect(Collectors.joining("; "));
     }
 
     private static int b(Object[] row) {

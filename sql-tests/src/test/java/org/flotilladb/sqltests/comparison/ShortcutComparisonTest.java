@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
 import org.flotilladb.sqltests.comparison.ComparedRun.Totals;
-import org.h2.engine.Constants;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -127,9 +126,6 @@ class ShortcutComparisonTest {
         return Stream.of(Shortcut.values())
                 // PlanComparisonTest requires it. To wait for it here would take a third of the time.
                 .filter(shortcut -> shortcut != Shortcut.PLANNED_JOIN)
-                // The campaign also runs on H2 2.5, which searches only for a list in the first column.
-                .filter(shortcut ->
-                        shortcut != Shortcut.LIST_OF_LATER_COLUMN || !Constants.FULL_VERSION.startsWith("2.5."))
                 .filter(shortcut -> totals.statementsWith.getOrDefault(shortcut, 0) < MIN_USES)
                 .toList();
     }

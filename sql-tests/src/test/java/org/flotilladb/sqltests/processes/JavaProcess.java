@@ -90,6 +90,14 @@ public final class JavaProcess implements AutoCloseable {
         return command;
     }
 
+    /** Returns a command with another class path. It has no {@link SharedClasses}, which Java would prefer to the classes of that path. */
+    public static List<String> commandOn(String classPath, String mainClass, List<String> arguments) {
+        List<String> command = java(USUAL_OPTIONS);
+        command.addAll(List.of("-cp", classPath, mainClass));
+        command.addAll(arguments);
+        return command;
+    }
+
     /** Returns the beginning of a command, up to its class path. */
     static List<String> java(List<String> javaOptions) {
         List<String> command = new ArrayList<>();

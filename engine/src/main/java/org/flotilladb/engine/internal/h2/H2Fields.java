@@ -56,7 +56,6 @@ enum H2Fields {
     INSERT_IGNORES("ignore", "command.dml.Insert"),
     INSERT_UPDATES("duplicateKeyAssignmentMap", "command.dml.Insert"),
     MERGED_ROWS("targetRowidsRemembered", "command.dml.MergeUsing"),
-    /** Only in the {@linkplain H2Version#isCurrent current version}. */
     ROWS_BEFORE_MERGE("affectedTargetRowsBefore", "command.dml.MergeUsing"),
     SET_CLAUSES("setClauseList", "command.dml.Update"),
     ASSIGNMENTS("actions", "command.dml.SetClauseList"),
@@ -191,7 +190,6 @@ enum H2Fields {
     LAST_EXISTS("lastExists", "command.query.Query"),
     INDEX_CONDITIONS("indexConditions", "table.TableFilter"),
     CURSOR("cursor", "table.TableFilter", "index.IndexCursor"),
-    IS_REVERSE("reverse", "index.IndexCursor"),
     SEARCH_RESULT("cursor", "index.IndexCursor"),
     IN_COLUMN("inColumn", "index.IndexCursor"),
     IN_LIST("inList", "index.IndexCursor"),
@@ -285,7 +283,13 @@ enum H2Fields {
         try {
             field.set(owner, value);
         } catch (IllegalAccessException e) {
-            throw otherVersion(e);
+            // The field is accessible, so it is final. H2 has no other way to give a table our cursor, or a database
+            // our LOBs.
+            throw new IllegalStateException(
+                    "Java does not let Flotilla set H2's final field " + field.getName()
+                            + ": start Java with --enable-final-field-mutation=ALL-UNNAMED, or on the module path with"
+                            + " --enable-final-field-mutation=org.flotilladb.",
+                    e);
         }
     }
 

@@ -91,9 +91,8 @@ public final class H2Queries {
         return (IndexCursor) H2Fields.CURSOR.get(filter);
     }
 
-    /** H2 2.5 has no method for this. */
     public static boolean isReverse(TableFilter filter) {
-        return H2Fields.IS_REVERSE.isSet(cursor(filter));
+        return cursor(filter).isReverse();
     }
 
     public static void setCursor(TableFilter filter, IndexCursor value) {

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ final class MergedRows {
     @SuppressWarnings("unchecked")
     MergedRows(MergeUsing statement) {
         inH2 = (Set<Long>) H2Fields.MERGED_ROWS.get(statement);
-        rowsBefore = H2Version.isCurrent() ? (List<Row>) H2Fields.ROWS_BEFORE_MERGE.get(statement) : new ArrayList<>();
+        rowsBefore = (List<Row>) H2Fields.ROWS_BEFORE_MERGE.get(statement);
     }
 
     /** Called before H2 adds a row to its set. A row that has matched before returns to that set, so that H2 reports it. */

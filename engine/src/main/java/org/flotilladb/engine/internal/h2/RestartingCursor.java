@@ -11,8 +11,8 @@ import org.h2.index.RegularQueryExpressionIndex;
 import org.h2.table.TableFilter;
 
 /**
- * A cursor of H2 whose searches start at their first row, and have the {@linkplain SearchValues right values}. For IN, that of H2 2.5 would first
- * continue the last search if that has ended early, and return its rows twice. Used by the thread of the session.
+ * A cursor of H2 whose searches start at their first row, and have the {@linkplain SearchValues right values}.
+ * Used by the thread of the session.
  */
 public class RestartingCursor extends IndexCursor {
     private static final VarHandle LAST_SEARCH = H2Fields.CURSOR.handle(IndexCursor.class);
@@ -39,6 +39,7 @@ public class RestartingCursor extends IndexCursor {
 
     @Override
     public void prepare(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        // H2 forgets the last search only in its own find(), which subclasses replace.
         LAST_SEARCH.set((IndexCursor) this, (Cursor) null);
         if (searched instanceof RegularQueryExpressionIndex) {
             // A view has a parameter for a list only if that is its only condition.

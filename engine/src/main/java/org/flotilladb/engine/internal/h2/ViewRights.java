@@ -48,7 +48,7 @@ public final class ViewRights {
     private static List<TableView> ofOrdinaryOwners(Database database) {
         List<TableView> views = new ArrayList<>();
         for (Schema schema : database.getAllSchemasNoMeta()) {
-            if (H2Version.isCurrent() && !(schema.getOwner() instanceof User owner && owner.isAdmin())) {
+            if (!(schema.getOwner() instanceof User owner && owner.isAdmin())) {
                 for (Table table : schema.getAllTablesAndViews(null)) {
                     if (table instanceof TableView view) {
                         views.add(view);

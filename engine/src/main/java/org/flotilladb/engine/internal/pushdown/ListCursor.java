@@ -55,8 +55,7 @@ final class ListCursor implements RowsAhead {
         this.index = (PushdownIndex) index;
         this.column = column;
         this.start = prepared.getStart();
-        // H2 2.5 has no bounds beside a list.
-        this.end = prepared.getEnd() == null ? start : prepared.getEnd();
+        this.end = prepared.getEnd();
         this.values = SearchValues.listedValues(prepared).iterator();
         this.search = search;
         Column[] columns = index.getColumns();

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.h2.engine.Constants;
+import java.lang.reflect.Field;
+import org.flotilladb.engine.factory.TestedH2;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,7 +26,18 @@ class H2MembersTest {
 
     @Test
     void buildUsesTheVersionThatTheEngineExpects() {
-        assertEquals(H2Version.CURRENT, Constants.VERSION);
+        assertDoesNotThrow(TestedH2::require);
+    }
+
+    @Test
+    void refusedWriteOfFinalFieldNamesTheOptionOfJava() throws NoSuchFieldException {
+        // Each Java refuses it for a record.
+        record Filter(String cursor) {}
+        Field cursor = Filter.class.getDeclaredField("cursor");
+        cursor.setAccessible(true);
+        IllegalStateException e =
+                assertThrows(IllegalStateException.class, () -> H2Fields.write(cursor, new Filter("theirs"), "ours"));
+        assertTrue(e.getMessage().contains("--enable-final-field-mutation=ALL-UNNAMED"), e.getMessage());
     }
 
     @Test

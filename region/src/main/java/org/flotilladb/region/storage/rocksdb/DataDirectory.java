@@ -94,16 +94,25 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Opens the directory, creating it if it does not exist, and locks it. */
     public static DataDirectory open(Path path) {
-        // The flag would close channels, and RocksDB clears it while it detects the platform.
+        requireRocksDb();
+        // The flag would close channels.
         boolean interrupted = Thread.interrupted();
         try {
-            NativeLibrary.load();
             return openAbsolute(path.toAbsolutePath().normalize());
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /**
+     * Loads RocksDB. A caller that writes files before it opens a directory calls this first.
+     *
+     * @throws StorageException if RocksDB cannot be loaded, or is not the tested version
+     */
+    public static void requireRocksDb() {
+        NativeLibrary.load();
     }
 
     private static DataDirectory openAbsolute(Path absolute) {

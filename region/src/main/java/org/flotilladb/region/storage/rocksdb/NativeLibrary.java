@@ -21,11 +21,8 @@ import org.rocksdb.util.Environment;
  * lasting copy for all would not do either: the JVM refuses to load a file in a second class loader. Thread-safe.
  */
 final class NativeLibrary {
-    /** The version of rocksdbjni in the pom. */
+    /** The version of rocksdbjni in the pom. No other is accepted: an older one takes the files of this one for damaged. */
     static final String VERSION = "11.14.0";
-
-    /** Applications that chose the jar of one platform for an earlier Flotilla still declare this version. */
-    private static final String OLDEST_VERSION = "10.10.1.1";
 
     private static final String VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
     private static final String PREFIX = "flotilla-rocksdb-";
@@ -36,38 +33,38 @@ final class NativeLibrary {
 
     private NativeLibrary() {}
 
-    /** @throws StorageException of the kind REFUSED if the library cannot be loaded or is too old */
+    /** @throws StorageException of the kind REFUSED if the library cannot be loaded or has another version */
     static synchronized void load() {
         if (loaded) {
             return;
         }
+        // RocksDB clears the flag while it detects the platform.
+        boolean interrupted = Thread.interrupted();
         try {
             // Another user of RocksDB in the application may have loaded it.
             if (RocksDB.rocksdbVersion() == null) {
                 loadFile();
             }
-            RocksDB.Version found = RocksDB.rocksdbVersion();
-            if (!isRecent(found.getMajor(), found.getMinor())) {
+            String found = RocksDB.rocksdbVersion().toString();
+            if (!found.equals(VERSION)) {
                 throw wrongVersion("the application has version " + found, null);
             }
         } catch (LinkageError e) {
             throw wrongVersion("the application has none that works (" + e + ")", e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
         loaded = true;
     }
 
-    private static boolean isRecent(int major, int minor) {
-        String[] needed = OLDEST_VERSION.split("\\.", -1);
-        int neededMajor = Integer.parseInt(needed[0]);
-        return major > neededMajor || (major == neededMajor && minor >= Integer.parseInt(needed[1]));
-    }
-
     private static StorageException wrongVersion(String problem, Throwable cause) {
+        String artifact = "org.rocksdb:rocksdbjni:" + VERSION;
         return refused(
-                "Flotilla needs RocksDB " + OLDEST_VERSION + " or newer, but " + problem
-                        + ": declare org.rocksdb:rocksdbjni:" + VERSION
-                        + " as a direct dependency, so that it replaces the version of other libraries, such as Kafka"
-                        + " Streams.",
+                "Flotilla needs RocksDB " + VERSION + ", but " + problem + ". In Maven, declare " + artifact
+                        + " as a direct dependency. In Gradle, add implementation(\"" + artifact + "!!\")."
+                        + " With Spring Boot, do the same: it has no property for this version.",
                 cause);
     }
 
