@@ -83,18 +83,14 @@ final class ParameterValues {
      * objects.
      */
     private static Value lob(int parameter, Object object) throws SQLException {
-        if (object instanceof InputStream in) {
-            return blob(parameter, in, -1);
-        } else if (object instanceof Reader reader) {
-            return clob(parameter, reader, -1);
-        } else if (object instanceof Blob blob) {
-            return blob(parameter, blob.getBinaryStream(), -1);
-        } else if (object instanceof Clob clob) {
-            return clob(parameter, clob.getCharacterStream(), -1);
-        } else if (object instanceof SQLXML xml) {
-            return clob(parameter, xml.getCharacterStream(), -1);
-        }
-        return null;
+        return switch (object) {
+            case InputStream in -> blob(parameter, in, -1);
+            case Reader reader -> clob(parameter, reader, -1);
+            case Blob blob -> blob(parameter, blob.getBinaryStream(), -1);
+            case Clob clob -> clob(parameter, clob.getCharacterStream(), -1);
+            case SQLXML xml -> clob(parameter, xml.getCharacterStream(), -1);
+            case null, default -> null;
+        };
     }
 
     private static Value ofType(Connection h2, Object object, int type) throws SQLException {

@@ -130,30 +130,23 @@ record ColumnType(String sql, Family family, Form form, BiFunction<DumpValue, Du
     }
 
     static String toSql(Object value) {
-        if (value instanceof String text) {
-            return "'" + text.replace("'", "''") + "'";
-        }
-        if (value instanceof byte[] bytes) {
-            return "X'" + HexFormat.of().formatHex(bytes) + "'";
-        }
-        if (value instanceof Object[] array) {
-            return Arrays.stream(array).map(ColumnType::toSql).collect(Collectors.joining(", ", "ARRAY[", "]"));
-        }
-        if (value instanceof Temporal moment) {
-            DateTimeFormatter format = !moment.isSupported(ChronoField.YEAR)
-                    ? DateTimeFormatter.ISO_TIME
-                    : moment instanceof LocalDate ? DateTimeFormatter.ISO_DATE : DateTimeFormatter.ISO_DATE_TIME;
-            return toSql(format.format(moment));
-        }
-        if (value instanceof Duration duration) {
-            BigDecimal seconds =
-                    BigDecimal.valueOf(duration.toSeconds()).add(BigDecimal.valueOf(duration.toNanosPart(), 9));
-            return "INTERVAL '" + seconds.stripTrailingZeros().toPlainString() + "' SECOND";
-        }
-        if (value instanceof Double number && !Double.isFinite(number)) {
-            return "CAST('" + number + "' AS DOUBLE PRECISION)";
-        }
-        return String.valueOf(value).toUpperCase(Locale.ROOT);
+        return switch (value) {
+            case String text -> "'" + text.replace("'", "''") + "'";
+            case byte[] bytes -> "X'" + HexFormat.of().formatHex(bytes) + "'";
+            case Object[] array ->
+                Arrays.stream(array).map(ColumnType::toSql).collect(Collectors.joining(", ", "ARRAY[", "]"));
+            case LocalDate date -> toSql(DateTimeFormatter.ISO_DATE.format(date));
+            case Temporal moment
+            when moment.isSupported(ChronoField.YEAR) -> toSql(DateTimeFormatter.ISO_DATE_TIME.format(moment));
+            case Temporal time -> toSql(DateTimeFormatter.ISO_TIME.format(time));
+            case Duration duration -> {
+                BigDecimal seconds =
+                        BigDecimal.valueOf(duration.toSeconds()).add(BigDecimal.valueOf(duration.toNanosPart(), 9));
+                yield "INTERVAL '" + seconds.stripTrailingZeros().toPlainString() + "' SECOND";
+            }
+            case Double number when !Double.isFinite(number) -> "CAST('" + number + "' AS DOUBLE PRECISION)";
+            case null, default -> String.valueOf(value).toUpperCase(Locale.ROOT);
+        };
     }
 
     private static ColumnType ofText(String sql, Function<String, Object> parse) {

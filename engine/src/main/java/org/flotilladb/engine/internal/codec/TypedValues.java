@@ -127,22 +127,26 @@ public final class TypedValues {
         out.signed(type.getDeclaredScale());
         ExtTypeInfo details = type.getExtTypeInfo();
         out.write(details == null ? 0 : 1);
-        if (details instanceof TypeInfo component) {
-            writeType(out, component);
-        } else if (details instanceof ExtTypeInfoEnum labels) {
-            out.number(labels.getCount());
-            for (int i = 0; i < labels.getCount(); i++) {
-                out.text(labels.getEnumerator(i));
+        switch (details) {
+            case TypeInfo component -> writeType(out, component);
+            case ExtTypeInfoEnum labels -> {
+                out.number(labels.getCount());
+                for (int i = 0; i < labels.getCount(); i++) {
+                    out.text(labels.getEnumerator(i));
+                }
             }
-        } else if (details instanceof ExtTypeInfoRow row) {
-            out.number(row.getFields().size());
-            row.getFields().forEach(field -> {
-                out.text(field.getKey());
-                writeType(out, field.getValue());
-            });
-        } else if (details instanceof ExtTypeInfoGeometry geometry) {
-            out.signed(geometry.getType());
-            out.signed(geometry.getSrid() == null ? Long.MIN_VALUE : geometry.getSrid());
+            case ExtTypeInfoRow row -> {
+                out.number(row.getFields().size());
+                row.getFields().forEach(field -> {
+                    out.text(field.getKey());
+                    writeType(out, field.getValue());
+                });
+            }
+            case ExtTypeInfoGeometry geometry -> {
+                out.signed(geometry.getType());
+                out.signed(geometry.getSrid() == null ? Long.MIN_VALUE : geometry.getSrid());
+            }
+            case null, default -> {}
         }
     }
 

@@ -176,19 +176,24 @@ public final class CommandTree {
 
     @SuppressWarnings("unchecked")
     private static void replaceIn(Object value, UnaryOperator<Expression> replacement, Consumer<Object> setter) {
-        if (value instanceof Expression expression) {
-            Expression next = replacement.apply(expression);
-            if (next != expression) {
-                setter.accept(next);
+        switch (value) {
+            case Expression expression -> {
+                Expression next = replacement.apply(expression);
+                if (next != expression) {
+                    setter.accept(next);
+                }
             }
-        } else if (value instanceof Object[] array) {
-            replaceIn(Arrays.asList(array), replacement, setter);
-        } else if (value instanceof List<?> list) {
-            for (ListIterator<Object> each = ((List<Object>) list).listIterator(); each.hasNext(); ) {
-                replaceIn(each.next(), replacement, each::set);
+            case Object[] array -> replaceIn(Arrays.asList(array), replacement, setter);
+            case List<?> list -> {
+                for (ListIterator<Object> each = ((List<Object>) list).listIterator(); each.hasNext(); ) {
+                    replaceIn(each.next(), replacement, each::set);
+                }
             }
-        } else if (value instanceof Map<?, ?> map) {
-            ((Map<?, Object>) map).entrySet().forEach(each -> replaceIn(each.getValue(), replacement, each::setValue));
+            case Map<?, ?> map ->
+                ((Map<?, Object>) map)
+                        .entrySet()
+                        .forEach(each -> replaceIn(each.getValue(), replacement, each::setValue));
+            case null, default -> {}
         }
     }
 
@@ -254,19 +259,18 @@ public final class CommandTree {
     }
 
     private static void add(Object value, boolean withParameters, ArrayDeque<Object> open) {
-        if (value == null || value instanceof ValueExpression || (value instanceof Parameter && !withParameters)) {
-            return;
-        }
-        if (value instanceof Object[] array) {
-            for (Object element : array) {
-                add(element, withParameters, open);
+        switch (value) {
+            case null -> {}
+            case ValueExpression _ -> {}
+            case Parameter _ when !withParameters -> {}
+            case Object[] array -> {
+                for (Object element : array) {
+                    add(element, withParameters, open);
+                }
             }
-        } else if (value instanceof Collection<?> collection) {
-            collection.forEach(element -> add(element, withParameters, open));
-        } else if (value instanceof Map<?, ?> map) {
-            add(map.values(), withParameters, open);
-        } else {
-            open.add(value);
+            case Collection<?> collection -> collection.forEach(element -> add(element, withParameters, open));
+            case Map<?, ?> map -> add(map.values(), withParameters, open);
+            default -> open.add(value);
         }
     }
 }

@@ -75,21 +75,19 @@ final class PartFacts {
     }
 
     private void add(Object part) {
-        if (part instanceof ExpressionColumn column) {
-            columns.add(column);
-        } else if (part instanceof Parameter parameter) {
-            parameters.add(parameter);
-        } else if (part instanceof TableFilter) {
-            within.add(part);
-        } else if (part instanceof Query query) {
-            within.add(query);
-            hasQuery = true;
-            isVolatile |= query.getForUpdate() != null;
-        } else if (part instanceof DataAnalysisOperation aggregate) {
+        switch (part) {
+            case ExpressionColumn column -> columns.add(column);
+            case Parameter parameter -> parameters.add(parameter);
+            case TableFilter filter -> within.add(filter);
+            case Query query -> {
+                within.add(query);
+                hasQuery = true;
+                isVolatile |= query.getForUpdate() != null;
+            }
             // A subquery in HAVING may name an aggregate of the query around it.
-            isVolatile |= !within.contains(H2Expressions.queryOf(aggregate));
-        } else if (part instanceof Table table) {
-            addTable(table);
+            case DataAnalysisOperation aggregate -> isVolatile |= !within.contains(H2Expressions.queryOf(aggregate));
+            case Table table -> addTable(table);
+            default -> {}
         }
         callsJava |= part instanceof JavaFunction;
         readsSession |= StatementEffects.readsSession(part);

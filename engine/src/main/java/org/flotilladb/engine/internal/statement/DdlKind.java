@@ -85,20 +85,22 @@ public enum DdlKind {
      * run such statements at each start then need no new mirror for each.
      */
     static boolean looksFirst(DefineCommand statement) {
-        if (statement instanceof CreateTable) {
-            return exists(statement, H2Statements.tableData(statement));
-        } else if (statement instanceof AlterTableAlterColumn) {
-            return H2Statements.existingColumn(statement) != null;
-        } else if (statement instanceof CreateSequence) {
-            return H2Statements.schema(statement).findSequence(H2Statements.sequenceName(statement)) != null;
-        } else if (statement instanceof CreateIndex) {
-            String name = H2Statements.indexName(statement);
-            return name != null && H2Statements.schema(statement).findIndex(statement.getSession(), name) != null;
-        } else if (statement instanceof AlterTableAddConstraint constraint) {
-            String name = constraint.getConstraintName();
-            return name != null && H2Statements.schema(statement).findConstraint(statement.getSession(), name) != null;
-        }
-        return DROPPED_IF_PRESENT.contains(statement.getClass());
+        return switch (statement) {
+            case CreateTable _ -> exists(statement, H2Statements.tableData(statement));
+            case AlterTableAlterColumn _ -> H2Statements.existingColumn(statement) != null;
+            case CreateSequence _ ->
+                H2Statements.schema(statement).findSequence(H2Statements.sequenceName(statement)) != null;
+            case CreateIndex _ -> {
+                String name = H2Statements.indexName(statement);
+                yield name != null && H2Statements.schema(statement).findIndex(statement.getSession(), name) != null;
+            }
+            case AlterTableAddConstraint constraint -> {
+                String name = constraint.getConstraintName();
+                yield name != null
+                        && H2Statements.schema(statement).findConstraint(statement.getSession(), name) != null;
+            }
+            default -> DROPPED_IF_PRESENT.contains(statement.getClass());
+        };
     }
 
     private static boolean exists(Prepared createTable, CreateTableData table) {

@@ -162,15 +162,14 @@ public final class StatementAnalyzer {
         }
         parts.add(statement);
         Kind kind = Kind.OTHER;
-        if (statement instanceof Query || statement instanceof Call) {
-            kind = Kind.QUERY;
-            query(statement);
-        } else if (statement instanceof DataChangeStatement change) {
-            kind = change(change);
-        } else if (statement instanceof DefineCommand definition && written == statement) {
-            definition(definition);
-        } else {
-            other(statement);
+        switch (statement) {
+            case Query _, Call _ -> {
+                kind = Kind.QUERY;
+                query(statement);
+            }
+            case DataChangeStatement change -> kind = change(change);
+            case DefineCommand definition when written == definition -> definition(definition);
+            default -> other(statement);
         }
         return result(kind, List.of());
     }
@@ -256,18 +255,16 @@ public final class StatementAnalyzer {
     }
 
     private void other(Prepared statement) {
-        if (statement instanceof ScriptCommand) {
-            traits.add(Trait.SHOWS_SEQUENCES);
-        } else if (statement instanceof NoOperation) {
+        switch (statement) {
+            case ScriptCommand _ -> traits.add(Trait.SHOWS_SEQUENCES);
             // ALTER TABLE IF EXISTS and others that find nothing to change.
-            set(Trait.AUDITED, text().hasDefinition());
-        } else if (statement instanceof TransactionCommand && !SHUTDOWNS.contains(statement.getType())) {
-            set(Trait.PREPARES_COMMIT, statement.getType() == CommandInterface.PREPARE_COMMIT);
-        } else if (statement instanceof TransactionCommand
-                || statement instanceof DefineCommand
-                || statement instanceof ExecuteImmediate
-                || statement instanceof RunScriptCommand) {
-            defines(DdlKind.SCRIPT);
+            case NoOperation _ -> set(Trait.AUDITED, text().hasDefinition());
+            case TransactionCommand _
+            when !SHUTDOWNS.contains(statement.getType()) ->
+                set(Trait.PREPARES_COMMIT, statement.getType() == CommandInterface.PREPARE_COMMIT);
+            case TransactionCommand _, DefineCommand _, ExecuteImmediate _, RunScriptCommand _ ->
+                defines(DdlKind.SCRIPT);
+            default -> {}
         }
     }
 

@@ -57,31 +57,34 @@ final class StatementParts {
     }
 
     private void addPart(Object part) {
-        if (part instanceof ExpressionColumn column) {
-            if (column.getColumn() != null
-                    && column.getColumn().getTable() instanceof MetaTable
-                    && column.getColumn().getName().equalsIgnoreCase("IDENTITY_BASE")) {
-                traits.add(Trait.SHOWS_SEQUENCES);
+        switch (part) {
+            case ExpressionColumn column -> {
+                if (column.getColumn() != null
+                        && column.getColumn().getTable() instanceof MetaTable
+                        && column.getColumn().getName().equalsIgnoreCase("IDENTITY_BASE")) {
+                    traits.add(Trait.SHOWS_SEQUENCES);
+                }
             }
-        } else if (part instanceof Table table) {
-            addTable(table);
-        } else if (part instanceof TableFilter) {
-            filters++;
-        } else if (part instanceof Query query) {
-            queries++;
-            if (query.getForUpdate() != null) {
-                traits.add(Trait.LOCKS_ROWS);
+            case Table table -> addTable(table);
+            case TableFilter _ -> filters++;
+            case Query query -> {
+                queries++;
+                if (query.getForUpdate() != null) {
+                    traits.add(Trait.LOCKS_ROWS);
+                }
             }
-        } else if (part instanceof DataChangeStatement change && StatementEffects.tablesRunCode(change)) {
-            traits.add(Trait.TABLES_RUN_CODE);
-        } else if (StatementEffects.readsSession(part)) {
-            traits.add(Trait.READS_SESSION);
-        } else if (StatementEffects.isSequence(part)) {
-            addSequence((Expression) part);
-        } else if (part instanceof Column column
-                && column.getTable() == null
-                && column.getDefaultExpression() == null) {
-            addDefaultOfDomain(column.getEffectiveDefaultExpression());
+            case DataChangeStatement change
+            when StatementEffects.tablesRunCode(change) -> traits.add(Trait.TABLES_RUN_CODE);
+            case Column column
+            when column.getTable() == null && column.getDefaultExpression() == null ->
+                addDefaultOfDomain(column.getEffectiveDefaultExpression());
+            default -> {
+                if (StatementEffects.readsSession(part)) {
+                    traits.add(Trait.READS_SESSION);
+                } else if (StatementEffects.isSequence(part)) {
+                    addSequence((Expression) part);
+                }
+            }
         }
         if (StatementEffects.readsHistory(part)) {
             traits.add(Trait.READS_HISTORY);

@@ -24,19 +24,20 @@ public final class TimeText {
     private TimeText() {}
 
     static String format(Object value, ZoneId zone) {
-        if (value instanceof OffsetDateTime moment) {
-            OffsetDateTime local = moment.atZoneSameInstant(zone).toOffsetDateTime();
-            return withDate(local.toLocalDate(), " " + format(local.toOffsetTime(), zone));
-        } else if (value instanceof LocalDateTime local) {
-            return withDate(local.toLocalDate(), " " + format(local.toLocalTime(), zone));
-        } else if (value instanceof LocalDate date) {
-            return withDate(date, "");
-        } else if (value instanceof OffsetTime time) {
-            int seconds = time.getOffset().getTotalSeconds();
-            String offset = seconds == 0 ? "+00" : time.getOffset().getId();
-            return format(time.toLocalTime(), zone) + (seconds % 3600 == 0 ? offset.substring(0, 3) : offset);
-        }
-        return DateTimeFormatter.ISO_LOCAL_TIME.format((LocalTime) value);
+        return switch (value) {
+            case OffsetDateTime moment -> {
+                OffsetDateTime local = moment.atZoneSameInstant(zone).toOffsetDateTime();
+                yield withDate(local.toLocalDate(), " " + format(local.toOffsetTime(), zone));
+            }
+            case LocalDateTime local -> withDate(local.toLocalDate(), " " + format(local.toLocalTime(), zone));
+            case LocalDate date -> withDate(date, "");
+            case OffsetTime time -> {
+                int seconds = time.getOffset().getTotalSeconds();
+                String offset = seconds == 0 ? "+00" : time.getOffset().getId();
+                yield format(time.toLocalTime(), zone) + (seconds % 3600 == 0 ? offset.substring(0, 3) : offset);
+            }
+            default -> DateTimeFormatter.ISO_LOCAL_TIME.format((LocalTime) value);
+        };
     }
 
     private static String withDate(LocalDate date, String time) {

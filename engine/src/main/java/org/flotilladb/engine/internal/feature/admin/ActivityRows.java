@@ -271,15 +271,13 @@ final class ActivityRows {
 
     /** An empty text and a negative number mean that there is none. */
     private static Value value(Object value) {
-        if (value instanceof String text && !text.isEmpty()) {
-            return ValueVarchar.get(text);
-        } else if (value instanceof Long number && number >= 0) {
-            return ValueBigint.get(number);
-        } else if (value instanceof BigDecimal fraction) {
-            return ValueNumeric.get(fraction);
-        } else if (value instanceof Boolean flag) {
-            return ValueBoolean.get(flag);
-        }
-        return value instanceof Value given ? given : ValueNull.INSTANCE;
+        return switch (value) {
+            case String text when !text.isEmpty() -> ValueVarchar.get(text);
+            case Long number when number >= 0 -> ValueBigint.get(number);
+            case BigDecimal fraction -> ValueNumeric.get(fraction);
+            case Boolean flag -> ValueBoolean.get(flag);
+            case Value given -> given;
+            case null, default -> ValueNull.INSTANCE;
+        };
     }
 }
