@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
@@ -32,11 +33,19 @@ class ReadmeExampleTest {
         Files.writeString(folder.resolve("Ahoy.java"), example);
         List<String> expected = List.of("Ahoy, world");
         assertTrue(readme.contains("prints `" + expected.get(0) + "`"), "the README does not say what it prints");
+        String line = readme.lines().filter(each -> each.startsWith("java ")).findFirst().orElseThrow();
+        List<String> command = Stream.of(line.replace("\"$(./flotilla classpath)\"", "JARS").split(" "))
+                .map(word -> switch (word) {
+                    case "java" -> Path.of(System.getProperty("java.home"), "bin", word).toString();
+                    case "JARS" -> JavaProcess.classPath();
+                    default -> word;
+                })
+                .toList();
         for (int run = 1; run <= 2; run++) {
-            // Java compiles and runs a single source file.
-            try (JavaProcess process = JavaProcess.start(folder, "Ahoy.java", List.of())) {
+            try (JavaProcess process = JavaProcess.start(folder, command, _ -> {})) {
                 assertEquals(0, process.waitFor(120_000), process.toString());
                 assertEquals(expected, process.output());
+                assertTrue(process.errors().stream().noneMatch(error -> error.contains("native")), process::toString);
             }
         }
     }
