@@ -22,6 +22,9 @@ rem A Java before 25 rejects the option of this call.
 if not "%errorlevel%"=="0" goto no_java
 
 set "flotilla_options=--enable-native-access=ALL-UNNAMED"
+rem Java 25 rejects this option, and later ones warn without it.
+"%flotilla_java%" --enable-final-field-mutation=ALL-UNNAMED --version >nul 2>&1
+if "%errorlevel%"=="0" set "flotilla_options=%flotilla_options% --enable-final-field-mutation=ALL-UNNAMED"
 if "%~1"=="simulate" set "flotilla_options=%flotilla_options% -ea:org.flotilladb..."
 "%flotilla_java%" %flotilla_options% %FLOTILLA_JAVA_OPTS% -cp "%flotilla_jars%" org.flotilladb.server.cli.Main %*
 exit /b %errorlevel%

@@ -32,10 +32,15 @@
     <plugins>
       <plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId></plugin>
       <plugin>
-        <!-- Java asks whether RocksDB may load its native library. -->
+        <!-- Java asks whether RocksDB may load its native library, and Java 26 whether Flotilla may set H2's final fields. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive>
+          <archive>
+            <manifestEntries>
+              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+              <Enable-Final-Field-Mutation>ALL-UNNAMED</Enable-Final-Field-Mutation>
+            </manifestEntries>
+          </archive>
         </configuration>
       </plugin>
     </plugins>
