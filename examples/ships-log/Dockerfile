@@ -1,19 +1,18 @@
-# The application with an archive of its classes, for a quick start. See "Options of the JVM" in docs/performance.md.
+# The application with an AOT cache, for a quick start. See "Options of the JVM" in docs/performance.md.
 #   mvn package && docker build -t ships-log .
 # Give the containers their URL in SPRING_DATASOURCE_URL, as the manifests in packaging do.
 ARG JAVA_IMAGE=eclipse-temurin:25-jre
 FROM $JAVA_IMAGE
 COPY target/ships-log.jar /tmp/
-# Java archives no classes from nested jars.
+# Java caches no classes from nested jars.
 RUN java -Djarmode=tools -jar /tmp/ships-log.jar extract --destination /app
 WORKDIR /app
-# The training run starts a single node, migrates its database and ends. Some images lack the archive of the JDK's own classes.
-RUN java -Xshare:dump \
- && java -XX:+UseSerialGC -XX:ArchiveClassesAtExit=classes.jsa '-Xlog:cds*=off' -Dspring.context.exit=onRefresh -jar ships-log.jar \
-      --spring.datasource.url=jdbc:flotilla:node:/tmp/training \
- && test -s classes.jsa \
+# The training run starts a single node, migrates its database and ends. The cache holds no machine code, because the image may run on another processor.
+RUN java -XX:+UseSerialGC -XX:AOTCacheOutput=classes.aot -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -Dspring.context.exit=onRefresh \
+      -jar ships-log.jar --spring.datasource.url=jdbc:flotilla:node:/tmp/training \
+ && test -s classes.aot \
  && rm -r /tmp/training \
  && install -d -o 10001 -g 10001 data
 ENV SERVER_ADDRESS=0.0.0.0 SERVER_PORT=8080
 USER 10001:10001
-ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:SharedArchiveFile=classes.jsa", "-jar", "ships-log.jar"]
+ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:AOTCache=classes.aot", "-jar", "ships-log.jar"]

@@ -19,7 +19,7 @@ import org.jline.terminal.Size;
 import org.jline.terminal.impl.LineDisciplineTerminal;
 
 /**
- * Loads the classes that the start of a command needs, so that the script {@code flotilla} can archive them. It has no terminal, and the
+ * Loads the classes that the start of a command needs, so that the script {@code flotilla} can cache them. It has no terminal, and the
  * classes of the prompt would otherwise take a third of the time until it appears.
  */
 public final class StartTraining {

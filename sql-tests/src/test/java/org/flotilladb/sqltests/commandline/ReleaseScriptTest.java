@@ -1,6 +1,8 @@
 package org.flotilladb.sqltests.commandline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
@@ -14,6 +16,8 @@ import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.sqltests.processes.JavaProcess;
@@ -22,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests {@code bin/flotilla} in the layout of a release archive, without Maven. The only jar refers to the class path of
@@ -32,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleaseScriptTest {
     private static final long TIMEOUT_MS = 100_000;
     private static final List<String> TOOLS =
-            List.of("bash", "env", "dirname", "readlink", "id", "sed", "head", "locale", "apt-get");
+            List.of("bash", "env", "dirname", "readlink", "id", "sed", "head", "locale", "apt-get", "cksum", "mv");
 
     @TempDir
     private Path folder;
@@ -98,6 +104,48 @@ class ReleaseScriptTest {
     }
 
     @Test
+    void overwrittenJarGetsItsOwnCache() throws Exception {
+        fakeJava("25");
+        String cache = cacheOption();
+        assertEquals(cache, cacheOption());
+        Files.writeString(script.resolveSibling("../lib/flotilla-server-1.jar"), "another build");
+        assertNotEquals(cache, cacheOption());
+    }
+
+    @Test
+    void classArchiveOfTheUserReplacesTheCache() throws Exception {
+        fakeJava("25");
+        assertFalse(javaArguments("FLOTILLA_JAVA_OPTS=-XX:SharedArchiveFile=own.jsa").contains("AOTCache"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25.0.3, false", "26, true"})
+    void finalFieldsAreEnabledWhereJavaKnowsTheOption(String version, boolean isKnown) throws Exception {
+        fakeJava(version);
+        assertEquals(isKnown, javaArguments("JAVA_HOME=").contains("--enable-final-field-mutation=ALL-UNNAMED"));
+    }
+
+    /** Prints its version and its arguments, and writes a cache where it is asked to. */
+    private void fakeJava(String version) throws Exception {
+        Path java = Files.writeString(tools.resolve("java"), """
+                #!/bin/sh
+                echo 'openjdk version "%s"' "$@"
+                for each; do case $each in -XX:AOTCacheOutput=*) echo classes >"${each#*=}" ;; esac; done
+                """.formatted(version));
+        assertTrue(java.toFile().setExecutable(true));
+    }
+
+    private String javaArguments(String variable) throws Exception {
+        return run(0, variable, script, "--version").output().getFirst();
+    }
+
+    private String cacheOption() throws Exception {
+        Matcher option = Pattern.compile("-XX:AOTCache=.*[.]aot").matcher(javaArguments("JAVA_HOME="));
+        assertTrue(option.find());
+        return option.group();
+    }
+
+    @Test
     void releaseWithoutJavaReportsJavaOnly() throws Exception {
         JavaProcess process = run(1, "JAVA_HOME=", script, "--version");
         assertEquals(1, process.errors().size(), process.toString());
@@ -117,7 +165,7 @@ class ReleaseScriptTest {
     }
 
     private JavaProcess run(int expectedCode, String variable, Path command, String argument) throws Exception {
-        List<String> line = new ArrayList<>(List.of("env", "PATH=" + tools, variable, command.toString(), argument));
+        List<String> line = new ArrayList<>(List.of("env", "PATH=" + tools, "JAVA_HOME=", variable, command.toString(), argument));
         JavaProcess process = JavaProcess.start(Path.of("/"), line, text -> {});
         assertEquals(expectedCode, process.waitFor(TIMEOUT_MS), process.toString());
         return process;
