@@ -26,8 +26,17 @@ fail() {
   exit 1
 }
 
-# Dozens of JVMs start, most of them with the classes that ./flotilla has prepared for sharing. Those of an earlier commit ignore the file.
-share_classes() { jvm+=(-XX:SharedArchiveFile="$(ls -t "$PWD"/target/flotilla/classes-*.jsa | head -n 1)" '-Xlog:cds*=off'); }
+# Dozens of JVMs start, most of them with the class path in new. Those of an earlier commit ignore this archive. They would not ignore
+# the AOT cache of ./flotilla, and would run the new classes.
+share_classes() {
+  local archive
+  archive=$PWD/target/flotilla/classes-$(cksum <<<"${new:?} $(java -version 2>&1)" | cut -d ' ' -f 1).jsa
+  if [ ! -e "$archive" ]; then
+    "${jvm[@]}" -XX:ArchiveClassesAtExit="$scratch/classes.jsa" -cp "$new" org.flotilladb.server.cli.StartTraining </dev/null >/dev/null 2>&1
+    mv "$scratch/classes.jsa" "$archive"
+  fi
+  jvm+=(-XX:SharedArchiveFile="$archive" '-Xlog:cds*=off')
+}
 
 # Verification takes a quarter of a start. Only the programs that link against another build need it.
 UNVERIFIED=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
