@@ -33,10 +33,15 @@ class ReadmeExampleTest {
         Files.writeString(folder.resolve("Ahoy.java"), example);
         List<String> expected = List.of("Ahoy, world");
         assertTrue(readme.contains("prints `" + expected.get(0) + "`"), "the README does not say what it prints");
-        String line = readme.lines().filter(each -> each.startsWith("java ")).findFirst().orElseThrow();
-        List<String> command = Stream.of(line.replace("\"$(./flotilla classpath)\"", "JARS").split(" "))
+        String line = readme.lines()
+                .filter(each -> each.startsWith("java "))
+                .findFirst()
+                .orElseThrow();
+        List<String> command = Stream.of(
+                        line.replace("\"$(./flotilla classpath)\"", "JARS").split(" "))
                 .map(word -> switch (word) {
-                    case "java" -> Path.of(System.getProperty("java.home"), "bin", word).toString();
+                    case "java" ->
+                        Path.of(System.getProperty("java.home"), "bin", word).toString();
                     case "JARS" -> JavaProcess.classPath();
                     default -> word;
                 })

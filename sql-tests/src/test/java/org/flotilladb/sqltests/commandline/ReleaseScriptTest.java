@@ -115,7 +115,8 @@ class ReleaseScriptTest {
     @Test
     void classArchiveOfTheUserReplacesTheCache() throws Exception {
         fakeJava("25");
-        assertFalse(javaArguments("FLOTILLA_JAVA_OPTS=-XX:SharedArchiveFile=own.jsa").contains("AOTCache"));
+        assertFalse(javaArguments("FLOTILLA_JAVA_OPTS=-XX:SharedArchiveFile=own.jsa")
+                .contains("AOTCache"));
     }
 
     @ParameterizedTest
@@ -165,7 +166,8 @@ class ReleaseScriptTest {
     }
 
     private JavaProcess run(int expectedCode, String variable, Path command, String argument) throws Exception {
-        List<String> line = new ArrayList<>(List.of("env", "PATH=" + tools, "JAVA_HOME=", variable, command.toString(), argument));
+        List<String> line =
+                new ArrayList<>(List.of("env", "PATH=" + tools, "JAVA_HOME=", variable, command.toString(), argument));
         JavaProcess process = JavaProcess.start(Path.of("/"), line, text -> {});
         assertEquals(expectedCode, process.waitFor(TIMEOUT_MS), process.toString());
         return process;
