@@ -7,7 +7,6 @@ package org.flotilladb.base;
 public enum Optimization {
     LATE_TIMESTAMPS,
     KEY_FILTERS,
-    PREFIX_FILTERS,
     EARLY_VALUES,
     LATER_LOCKS,
     BULK_COMMIT,
@@ -20,7 +19,8 @@ public enum Optimization {
     CLAIMS,
     CLAIMED_RANGES,
     LATE_READS,
-    SELECTED_ROWS;
+    SELECTED_ROWS,
+    CALLER_RUNS_LOOP;
 
     private static final boolean HAS_SWITCHES = Boolean.getBoolean("flotilla.failPoints");
 

@@ -3,6 +3,7 @@ package org.flotilladb.proto.netty;
 import io.netty.channel.nio.NioIoHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Headroom;
 import org.flotilladb.proto.ResponseWait;
 
@@ -53,7 +54,8 @@ final class CallerDrivenLoop extends LastingLoop implements ResponseWait.Reader 
     private boolean borrowToSend() {
         Thread caller = Thread.currentThread();
         // A virtual thread would block its carrier in the selector.
-        boolean mayBorrow = !caller.isVirtual() && Headroom.LOOP.isAvailable();
+        boolean mayBorrow =
+                !caller.isVirtual() && !Optimization.CALLER_RUNS_LOOP.isOff() && Headroom.LOOP.isAvailable();
         ResponseWait.offer(this);
         synchronized (lock) {
             soleRequests = caller == lastCaller && mayBorrow ? Math.min(soleRequests + 1, SOLE_REQUESTS) : 0;

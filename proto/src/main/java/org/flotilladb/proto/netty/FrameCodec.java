@@ -2,7 +2,6 @@ package org.flotilladb.proto.netty;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -41,8 +40,8 @@ final class FrameCodec {
 
     private static final int FLUSH_AFTER = 64;
 
-    /** A larger frame would keep its sender from other work, such as the loop of a Store. */
-    private static final int MAX_DIRECT_BYTES = 64 << 10;
+    /** A frame up to this size is encoded into an array first. */
+    private static final int MAX_ARRAY_BYTES = 64 << 10;
 
     private FrameCodec() {}
 
@@ -53,25 +52,6 @@ final class FrameCodec {
         pipeline.addLast(new FlushConsolidationHandler(FLUSH_AFTER, true));
         pipeline.addLast(new Decoder());
         pipeline.addLast(new Encoder());
-    }
-
-    /**
-     * Sends a frame from any thread.
-     *
-     * @param isAlone whether no further frame is likely to follow at once, with which this one could share a packet
-     */
-    static void send(Channel channel, Frame frame, ChannelPromise promise, boolean isAlone) {
-        boolean isSent = isAlone
-                && frame.envelope().getSerializedSize() <= MAX_DIRECT_BYTES
-                && channel.eventLoop() instanceof DirectWriteLoop loop
-                && loop.tryWrite(channel, () -> {
-                    ChannelHandlerContext consolidation = channel.pipeline().context(FlushConsolidationHandler.class);
-                    channel.write(frame, promise);
-                    consolidation.flush();
-                });
-        if (!isSent) {
-            channel.writeAndFlush(frame, promise);
-        }
     }
 
     /** Accepts frames of the full size, after the handshake. */
@@ -101,7 +81,7 @@ final class FrameCodec {
         out.writeLong(frame.id());
         // protobuf fills an array with a fraction of the code that it runs for a direct buffer. A large frame is not
         // copied.
-        if (frame.envelope().getSerializedSize() <= MAX_DIRECT_BYTES) {
+        if (frame.envelope().getSerializedSize() <= MAX_ARRAY_BYTES) {
             out.writeBytes(frame.envelope().toByteArray());
         } else {
             frame.envelope().writeTo(new ByteBufOutputStream(out));

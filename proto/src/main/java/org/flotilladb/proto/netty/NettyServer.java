@@ -356,12 +356,7 @@ public final class NettyServer implements AutoCloseable {
                     exceptionCaught(context, written.cause());
                 }
             });
-            // The loop itself may have read further requests.
-            FrameCodec.send(
-                    context.channel(),
-                    new Frame(id, now),
-                    promise,
-                    inFlight.get() == 1 && !context.executor().inEventLoop());
+            context.channel().writeAndFlush(new Frame(id, now), promise);
         }
 
         @Override

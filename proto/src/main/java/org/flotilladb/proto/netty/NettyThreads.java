@@ -128,7 +128,7 @@ public final class NettyThreads implements AutoCloseable {
         return new MultiThreadIoEventLoopGroup(threads, NioIoHandler.newFactory()) {
             @Override
             protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
-                return new DirectWriteLoop(this, name, selectors);
+                return new LastingLoop(this, name, selectors);
             }
         };
     }

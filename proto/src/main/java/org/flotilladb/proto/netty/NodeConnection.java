@@ -105,8 +105,7 @@ final class NodeConnection {
         if (channel == null) {
             connect();
         } else if (channel.isWritable()) {
-            // A Store has joined the messages of its round already.
-            FrameCodec.send(channel, new Frame(0, message), channel.voidPromise(), true);
+            channel.writeAndFlush(new Frame(0, message), channel.voidPromise());
         }
     }
 
@@ -230,7 +229,7 @@ final class NodeConnection {
                                 Failure.Kind.LOST, "the connection to " + address + " broke: " + cause.getMessage()));
             }
         });
-        FrameCodec.send(channel, frame, promise, pending.size() == 1);
+        channel.writeAndFlush(frame, promise);
     }
 
     void fail(long id, Failure failure) {

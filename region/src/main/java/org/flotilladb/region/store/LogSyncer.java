@@ -81,7 +81,7 @@ final class LogSyncer {
     }
 
     /** Whether this Store leads under load with few processors. Larger batches then gain more than an overlap. */
-    boolean lacksProcessors() {
+    private boolean lacksProcessors() {
         return settings.savesSwitches() && !hasLargeRequest && hasLed && meanEntries > BUSY_ENTRIES;
     }
 

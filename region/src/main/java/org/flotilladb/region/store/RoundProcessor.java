@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.RegionRequest;
-import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
@@ -31,7 +30,6 @@ final class RoundProcessor {
     private final ReplicaRegistry regions;
     private final RaftOutbox messages;
     private final LogSyncer syncer;
-    private final MajorityWait majority;
 
     /** The groups that take part in the current round. */
     private final TreeMap<Long, RaftGroup> touched = new TreeMap<>();
@@ -53,7 +51,6 @@ final class RoundProcessor {
         this.regions = regions;
         this.messages = messages;
         this.syncer = syncer;
-        this.majority = new MajorityWait(resources.clock()::nanoTime);
     }
 
     /** Includes a group in the current round, because it may have work. */
@@ -107,25 +104,9 @@ final class RoundProcessor {
         }
     }
 
-    /**
-     * Whether the round is left to a later input, so that new entries share a batch and a message. That input is the end of the running
-     * fsync, or the acknowledgment that commits the last batch. Any other input ends a wait for a majority that is too long.
-     */
+    /** Whether the round is left to the end of the running fsync, so that new entries share a batch and a message. */
     private boolean mayWait() {
-        majority.observe(syncer.synced());
-        if (syncer.isSyncing()) {
-            return syncer.synced() == released && !hasUrgentWork();
-        }
-        if (!majority.isWorthIt() || syncer.synced() < syncer.written()) {
-            return false;
-        }
-        // The leader's own acknowledgment may be the one that commits.
-        releaseSynced();
-        if (hasUrgentWork() || hasTouchedFollower()) {
-            return false;
-        }
-        resources.counters().count(StoreCounter.ROUNDS_DEFERRED);
-        return true;
+        return syncer.isSyncing() && syncer.synced() == released && !hasUrgentWork();
     }
 
     private boolean hasUrgentWork() {
@@ -135,11 +116,6 @@ final class RoundProcessor {
             }
         }
         return hosted.hasLeaving();
-    }
-
-    /** Two Stores that lead and follow each other must not wait for one another. */
-    private boolean hasTouchedFollower() {
-        return touched.values().stream().anyMatch(group -> !group.node().isLeader());
     }
 
     /** Runs one round. Publishes the leases at its end. */
@@ -185,7 +161,6 @@ final class RoundProcessor {
     private boolean writeReady() {
         regions.answerUnlogged();
         releaseSynced();
-        majority.observe(syncer.synced());
         regions.merges().catchUp();
         List<RaftGroup> ready = new ArrayList<>();
         for (RaftGroup group : touched.values()) {
@@ -201,14 +176,14 @@ final class RoundProcessor {
         boolean sync = false;
         int entries = 0;
         boolean later = true;
-        RaftGroup leader = null;
+        boolean leads = false;
         boolean applies = false;
         for (RaftGroup group : ready) {
             if (group.collect(batch, hosted::send)) {
                 sync = true;
                 entries += group.newEntries();
                 later &= group.maySyncLater();
-                leader = group.node().isLeader() ? group : leader;
+                leads |= group.node().isLeader();
             }
             applies |= group.hasUnapplied();
         }
@@ -216,10 +191,7 @@ final class RoundProcessor {
         hosted.beginInstalls(ready);
         if (!batch.isEmpty()) {
             if (sync) {
-                syncer.writeDurably(batch, entries, later, leader != null);
-                if (leader != null && syncer.lacksProcessors()) {
-                    observeCommit(leader.node());
-                }
+                syncer.writeDurably(batch, entries, later, leads);
             } else {
                 syncer.write(batch);
             }
@@ -241,11 +213,6 @@ final class RoundProcessor {
             group.finish();
         }
         return true;
-    }
-
-    private void observeCommit(RawNode leader) {
-        long index = leader.lastIndex();
-        majority.wrote(syncer.written(), () -> leader.commitIndex() >= index);
     }
 
     /**

@@ -90,6 +90,7 @@ class OptimizationFigures {
                 5,
                 () -> ++lastId % 5 * 1000 + random.nextInt(1000));
         compare(Optimization.REMOTE_NEWEST_READS, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
+        compare(Optimization.CALLER_RUNS_LOOP, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
         compare(Optimization.ROWS_WITH_ENTRIES, client, "SELECT n FROM t WHERE code = ?", 1, this::anyId);
         compare(Optimization.BATCH_READS, client, update, 20, this::anyId);
     }
@@ -112,27 +113,6 @@ class OptimizationFigures {
         }
         compare(Optimization.KEY_FILTERS, file, "SELECT COUNT(*) FROM scattered WHERE id = ?", 1, random::nextLong);
         compare(Optimization.KEY_FILTERS, file, "INSERT INTO scattered VALUES (?)", 1000, random::nextLong);
-    }
-
-    @Test
-    void measureRowsThatMissTheRowCache() throws Exception {
-        String address = ReservedPorts.address();
-        Connection node = open("jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + address + ";PEERS="
-                + address + ";ROW_CACHE_BYTES=1048576;MAX_MEMORY_BYTES=67108864");
-        int rows = 20_000 * SECONDS;
-        execute(
-                node,
-                "CREATE TABLE t (id INT PRIMARY KEY, n INT, name VARCHAR) AS SELECT x, 0, REPEAT('x', 80) FROM SYSTEM_RANGE(1, "
-                        + rows + ")");
-        for (int round = 0; round < 3; round++) {
-            execute(node, "UPDATE t SET n = n + 1 WHERE MOD(id, 20) = " + round);
-        }
-        compare(
-                Optimization.PREFIX_FILTERS,
-                node,
-                "SELECT n FROM t WHERE id = ?",
-                1,
-                () -> random.nextInt(1, rows + 1));
     }
 
     private void startCluster(boolean... isDistant) throws Exception {

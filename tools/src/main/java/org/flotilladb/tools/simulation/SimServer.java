@@ -58,8 +58,7 @@ final class SimServer {
             Map.entry(StoreCounter.CHECKS_EQUAL, "check: replicas equal"),
             Map.entry(StoreCounter.CHECKS_UNFINISHED, "check: unfinished"),
             Map.entry(StoreCounter.PEERS_HIBERNATED, "peer hibernated"),
-            Map.entry(StoreCounter.PEERS_WOKEN, "hibernated peer woken"),
-            Map.entry(StoreCounter.ROUNDS_DEFERRED, "round deferred"));
+            Map.entry(StoreCounter.PEERS_WOKEN, "hibernated peer woken"));
 
     private final SimWorld world;
     private BiFunction<Scheduler, RandomSource, CommitSettings> commits;

@@ -90,7 +90,6 @@ class SimulationTest {
             "placement leader transferred",
             "placement members changed",
             "replica quarantined",
-            "round deferred",
             "rows damaged",
             "snapshot rows damaged",
             "snapshot ingested",

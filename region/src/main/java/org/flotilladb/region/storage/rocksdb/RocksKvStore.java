@@ -58,6 +58,9 @@ public final class RocksKvStore implements KvStore {
     private static final long FIRST_LEVEL_BYTES = 64L << 20;
     private static final long LOCK_FILE_BYTES = 2L << 20;
 
+    /** Of a write buffer: about 10 bits for each lock of a full one. */
+    private static final double LOCK_FILTER_SHARE = 0.01;
+
     /** Large files go to the disk in such steps. The fsync of a commit would otherwise wait behind a whole file. */
     static final long BYTES_PER_SYNC = 1 << 20;
 
@@ -130,8 +133,8 @@ public final class RocksKvStore implements KvStore {
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, own(new ColumnFamilyOptions())));
         for (Family family : FAMILIES) {
             BlockBasedTableConfig table = DataMemory.tablesIn(cache)
-                    .setFilterPolicy(bloom)
-                    .setWholeKeyFiltering(family != Family.WRITE)
+                    // A reader does not know the timestamp with which the key of a version ends.
+                    .setFilterPolicy(family == Family.WRITE ? null : bloom)
                     // A read of one row decompresses a block of each level. With 16 KB it takes twice as long.
                     // The filter answers most searches for a lock. A large commit reads its locks in their order.
                     .setBlockSize(family == Family.LOCK ? 32 << 10 : 4 << 10)
@@ -145,7 +148,6 @@ public final class RocksKvStore implements KvStore {
                     .setDisableAutoCompactions(!compacts)
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.WRITE) {
-                PrefixFilters.addTo(columns);
                 // Each flush of a load also has the record of its job, and so overlaps all earlier rows. They leave a
                 // small first level soon, and move on without a merge, because its files end where the catalog ends.
                 columns.setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
@@ -159,8 +161,7 @@ public final class RocksKvStore implements KvStore {
                         .setTargetFileSizeBase(LOCK_FILE_BYTES)
                         .setMaxCompactionBytes(2 * LOCK_FILE_BYTES);
                 // Each read of a row that is not in a block asks for its lock.
-                columns.setMemtableWholeKeyFiltering(true)
-                        .setMemtablePrefixBloomSizeRatio(PrefixFilters.SHARE_OF_WRITE_BUFFER);
+                columns.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(LOCK_FILTER_SHARE);
             }
             descriptors.add(
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
@@ -251,10 +252,10 @@ public final class RocksKvStore implements KvStore {
 
     /**
      * RocksDB verifies the checksum of each block that it reads from the disk before it returns a row. This is the
-     * default. It ensures that Raft snapshots do not contain damaged rows. Only {@link #first} may use the {@link PrefixFilters}.
+     * default. It ensures that Raft snapshots do not contain damaged rows.
      */
     private static ReadOptions verifying() {
-        return new ReadOptions().setVerifyChecksums(true).setTotalOrderSeek(true);
+        return new ReadOptions().setVerifyChecksums(true);
     }
 
     private <T extends RocksObject> T own(T object) {
@@ -314,15 +315,14 @@ public final class RocksKvStore implements KvStore {
     }
 
     private Pair first(Family family, byte[] key, byte[] upper, Snapshot snapshot) {
-        boolean usesFilters = family == Family.WRITE && PrefixFilters.cover(key, upper);
-        try (RocksCursor cursor = new RocksCursor(family, null, upper, snapshot, usesFilters)) {
+        try (RocksCursor cursor = new RocksCursor(family, null, upper, snapshot)) {
             return cursor.seek(key) ? new Pair(cursor.key(), cursor.value()) : null;
         }
     }
 
     @Override
     public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-        return new RocksCursor(family, lower, upper, null, false);
+        return new RocksCursor(family, lower, upper, null);
     }
 
     @Override
@@ -551,7 +551,7 @@ public final class RocksKvStore implements KvStore {
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-            return new RocksCursor(family, lower, upper, shared.snapshot, false);
+            return new RocksCursor(family, lower, upper, shared.snapshot);
         }
 
         @Override
@@ -580,13 +580,10 @@ public final class RocksKvStore implements KvStore {
         private final byte[] upper;
         private byte[] key;
 
-        RocksCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot, boolean usesFilters) {
+        RocksCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot) {
             this.family = family;
             this.lower = lower;
             this.upper = upper;
-            if (usesFilters) {
-                options.setTotalOrderSeek(false);
-            }
             if (snapshot != null) {
                 options.setSnapshot(snapshot);
             }

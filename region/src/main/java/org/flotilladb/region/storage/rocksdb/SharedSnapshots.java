@@ -20,7 +20,7 @@ final class SharedSnapshots {
     /** Between frequent writes a snapshot serves few seeks, and a {@link VersionSeeker} would not repay its buffer. */
     private static final int SEEKS_BEFORE_REUSE = 16;
 
-    private static final int MAX_IDLE_SEEKERS = 32;
+    private static final int MAX_IDLE_SEEKERS = 16;
 
     private final RocksDB db;
     private final Supplier<ReadOptions> newOptions;
@@ -51,10 +51,9 @@ final class SharedSnapshots {
 
         /** @param versions the same family in each call */
         Pair first(ColumnFamilyHandle versions, byte[] key, byte[] upper) throws RocksDBException {
-            boolean usesFilters = PrefixFilters.cover(key, upper);
-            int slot = (int) (2 * Thread.currentThread().getId() % MAX_IDLE_SEEKERS) + (usesFilters ? 1 : 0);
+            int slot = (int) (Thread.currentThread().threadId() % MAX_IDLE_SEEKERS);
             VersionSeeker taken = idle.getAndSet(slot, null);
-            VersionSeeker seeker = taken != null ? taken : new VersionSeeker(db, versions, options, usesFilters);
+            VersionSeeker seeker = taken != null ? taken : new VersionSeeker(db, versions, options);
             boolean isKept = false;
             try {
                 Pair found = seeker.first(key, upper);

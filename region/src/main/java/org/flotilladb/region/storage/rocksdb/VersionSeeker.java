@@ -21,9 +21,8 @@ final class VersionSeeker implements AutoCloseable {
     private final ReadOptions options;
     private final RocksIterator iterator;
 
-    /** @param usesFilters true only if {@link PrefixFilters#cover} holds for all its reads */
-    VersionSeeker(RocksDB db, ColumnFamilyHandle family, ReadOptions snapshotOptions, boolean usesFilters) {
-        options = new ReadOptions(snapshotOptions).setIterateUpperBound(bound).setTotalOrderSeek(!usesFilters);
+    VersionSeeker(RocksDB db, ColumnFamilyHandle family, ReadOptions snapshotOptions) {
+        options = new ReadOptions(snapshotOptions).setIterateUpperBound(bound);
         iterator = db.newIterator(family, options);
     }
 

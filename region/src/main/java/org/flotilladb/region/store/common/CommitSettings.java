@@ -10,7 +10,7 @@ import org.flotilladb.region.runtime.Scheduler;
  * @param syncThreads run the fsync of the log while the loop continues; null: the loop waits for each fsync
  * @param callerSyncs whether a thread that has run the loop for its own request may also run the fsync
  * @param readsPeers whether the calling thread only reads messages of other nodes. A follower runs its fsync there
- * @param savesSwitches whether, under load, one thread runs the loop and its fsyncs, and a leader replicates one batch at a time
+ * @param savesSwitches whether, under load, one thread runs the loop and its fsyncs
  * @param oldestReadTs only for a Store that writes no log entries for rows, otherwise null: see {@link #inMemory}
  */
 public record CommitSettings(

@@ -8,8 +8,6 @@ public enum StoreCounter {
     TWO_PHASE_COMMITS,
     /** Rounds of the loop that wrote data. */
     ROUNDS,
-    /** Rounds that were put off until the last batch was committed. */
-    ROUNDS_DEFERRED,
     /** Log entries that commands have proposed. */
     PROPOSALS,
     /** Messages to other Stores. One may contain many Raft messages. */

@@ -1,9 +1,6 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,11 +25,13 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-class PrefixFiltersTest {
+class VersionSeekTest {
+    /** The files of commit c5a80720 have bloom filters of prefixes with this length. */
+    private static final int PREFIX_BYTES = 11;
+
     private final Random random = new Random(Long.getLong("flotilla.seed", 1));
     private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
@@ -41,7 +40,7 @@ class PrefixFiltersTest {
 
     /** Shorter than the prefix, as long, or longer. Each file lacks most prefixes. */
     private byte[] randomKey() {
-        byte[] key = new byte[PrefixFilters.PREFIX_BYTES - 2 + random.nextInt(6)];
+        byte[] key = new byte[PREFIX_BYTES - 2 + random.nextInt(6)];
         for (int i = 5; i < key.length; i++) {
             key[i] = (byte) (random.nextInt(4) - 1);
         }
@@ -49,8 +48,8 @@ class PrefixFiltersTest {
     }
 
     @Test
-    void filtersHideNoKeyInFilesOfAnyKind() throws RocksDBException {
-        writeAsEarlierRelease();
+    void seekFindsEachKeyInFilesOfAnyKind() throws RocksDBException {
+        writeWithPrefixFilter();
         // Each opening turns the write buffer of the last one into a file.
         for (int opening = 0; opening < 3; opening++) {
             try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20))) {
@@ -67,14 +66,16 @@ class PrefixFiltersTest {
         }
     }
 
-    /** With a filter of whole keys. */
-    private void writeAsEarlierRelease() throws RocksDBException {
+    private void writeWithPrefixFilter() throws RocksDBException {
         NativeLibrary.load();
         byte[] name = ("flotilla-" + Family.WRITE).getBytes(StandardCharsets.US_ASCII);
         try (Cache cache = DataMemory.newCache(1 << 20);
                 BloomFilter bloom = new BloomFilter(10);
                 ColumnFamilyOptions columns = new ColumnFamilyOptions()
-                        .setTableFormatConfig(DataMemory.tablesIn(cache).setFilterPolicy(bloom));
+                        .setTableFormatConfig(DataMemory.tablesIn(cache)
+                                .setFilterPolicy(bloom)
+                                .setWholeKeyFiltering(false))
+                        .useCappedPrefixExtractor(PREFIX_BYTES);
                 FlushOptions flush = new FlushOptions();
                 RocksDB db = RocksDB.open(folder.resolve("data").toString());
                 ColumnFamilyHandle family = db.createColumnFamily(new ColumnFamilyDescriptor(name, columns))) {
@@ -92,7 +93,7 @@ class PrefixFiltersTest {
         for (int i = 0; i < 1000; i++) {
             byte[] key = randomKey();
             if (i % 100 == 0) {
-                byte[] end = after(key, PrefixFilters.PREFIX_BYTES - 3);
+                byte[] end = after(key, PREFIX_BYTES - 3);
                 batch.deleteRange(Family.WRITE, key, end);
                 keys.subSet(key, end).clear();
             } else if (i % 4 == 0) {
@@ -129,7 +130,7 @@ class PrefixFiltersTest {
     private void compare(KvReader reader) {
         for (int i = 0; i < 2000; i++) {
             byte[] key = randomKey();
-            byte[] upper = after(key, PrefixFilters.PREFIX_BYTES - 2 + random.nextInt(4));
+            byte[] upper = after(key, PREFIX_BYTES - 2 + random.nextInt(4));
             List<byte[]> expected = List.copyOf(keys.subSet(key, upper));
             Pair found = reader.first(Family.WRITE, key, upper);
             assertArrayEquals(expected.isEmpty() ? null : expected.get(0), found == null ? null : found.key());
@@ -144,25 +145,6 @@ class PrefixFiltersTest {
                 }
             }
             assertArrayEquals(expected.toArray(), scanned.toArray());
-        }
-    }
-
-    @Test
-    void seekReadsNoFileThatLacksItsKey() throws RocksDBException {
-        try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20))) {
-            change(store);
-        }
-        // The counters belong to the thread, so any database can switch them on.
-        try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20));
-                RocksDB other = RocksDB.open(folder.resolve("other").toString())) {
-            byte[] missing = Arrays.copyOf(keys.higher(keys.first()), PrefixFilters.PREFIX_BYTES);
-            missing[PrefixFilters.PREFIX_BYTES - 1] = 77;
-            other.setPerfLevel(PerfLevel.ENABLE_COUNT);
-            other.getPerfContext().reset();
-            assertNull(store.first(Family.WRITE, missing, after(missing, missing.length)));
-            assertTrue(other.getPerfContext().getBloomSstMissCount() > 0);
-            assertEquals(0, other.getPerfContext().getBloomSstHitCount());
-            other.setPerfLevel(PerfLevel.DISABLE);
         }
     }
 }
