@@ -7,6 +7,7 @@
   <artifactId>suite</artifactId>
   <version>1</version>
   <properties>
+    <!-- Later versions publish no jar of their tests. -->
     <jdbi.version>3.54.0</jdbi.version>
     <cayenne.version>4.2.3</cayenne.version>
     <querydsl.version>5.1.0</querydsl.version>
@@ -17,9 +18,9 @@
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><version>${junit.version}</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>${junit.version}</version></dependency>
     <dependency><groupId>org.junit.vintage</groupId><artifactId>junit-vintage-engine</artifactId><version>${junit.version}</version></dependency>
-    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.6</version></dependency>
-    <dependency><groupId>org.mockito</groupId><artifactId>mockito-junit-jupiter</artifactId><version>5.20.0</version></dependency>
-    <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>33.4.8-jre</version></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
+    <dependency><groupId>org.mockito</groupId><artifactId>mockito-junit-jupiter</artifactId><version>5.25.0</version></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>33.8.0-jre</version></dependency>
     <dependency><groupId>jakarta.annotation</groupId><artifactId>jakarta.annotation-api</artifactId><version>3.0.0</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.20</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version></dependency>
@@ -40,8 +41,8 @@
         <dependency><groupId>org.jdbi</groupId><artifactId>jdbi3-core</artifactId><version>${jdbi.version}</version><classifier>tests</classifier></dependency>
         <dependency><groupId>org.jdbi</groupId><artifactId>jdbi3-core</artifactId><version>${jdbi.version}</version></dependency>
         <dependency><groupId>org.jdbi</groupId><artifactId>jdbi3-testing</artifactId><version>3.49.0</version></dependency>
-        <dependency><groupId>org.jdbi</groupId><artifactId>jdbi3-guava</artifactId><version>3.53.0</version></dependency>
-        <dependency><groupId>org.assertj</groupId><artifactId>assertj-guava</artifactId><version>3.27.6</version></dependency>
+        <dependency><groupId>org.jdbi</groupId><artifactId>jdbi3-guava</artifactId><version>${jdbi.version}</version></dependency>
+        <dependency><groupId>org.assertj</groupId><artifactId>assertj-guava</artifactId><version>3.27.7</version></dependency>
       </dependencies>
     </profile>
     <profile>
@@ -49,6 +50,7 @@
       <dependencies>
         <dependency><groupId>org.apache.cayenne</groupId><artifactId>cayenne-server</artifactId><version>${cayenne.version}</version><classifier>tests</classifier></dependency>
         <dependency><groupId>org.apache.cayenne</groupId><artifactId>cayenne-server</artifactId><version>${cayenne.version}</version></dependency>
+        <!-- The tests of Cayenne are compiled against these versions of Mockrunner and Testcontainers. -->
         <dependency><groupId>com.mockrunner</groupId><artifactId>mockrunner-jdbc</artifactId><version>1.1.2</version></dependency>
         <!-- The setup of the tests loads these classes, but starts no container for H2. -->
         <dependency><groupId>org.testcontainers</groupId><artifactId>db2</artifactId><version>1.16.0</version></dependency>
@@ -66,8 +68,8 @@
         <dependency><groupId>com.querydsl</groupId><artifactId>querydsl-sql</artifactId><version>${querydsl.version}</version></dependency>
         <dependency><groupId>com.querydsl</groupId><artifactId>querydsl-core</artifactId><version>${querydsl.version}</version><classifier>tests</classifier></dependency>
         <dependency><groupId>org.orbisgis</groupId><artifactId>h2gis</artifactId><version>2.2.5</version></dependency>
-        <dependency><groupId>joda-time</groupId><artifactId>joda-time</artifactId><version>2.12.7</version></dependency>
-        <dependency><groupId>org.hamcrest</groupId><artifactId>hamcrest-library</artifactId><version>1.3</version></dependency>
+        <dependency><groupId>joda-time</groupId><artifactId>joda-time</artifactId><version>2.15.2</version></dependency>
+        <dependency><groupId>org.hamcrest</groupId><artifactId>hamcrest</artifactId><version>3.0</version></dependency>
       </dependencies>
     </profile>
   </profiles>

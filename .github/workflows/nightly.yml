@@ -28,12 +28,12 @@ jobs:
           - upgrades suites
           - frameworks jlink repository staged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The checks of upgrades build earlier commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -44,7 +44,7 @@ jobs:
       - run: .ci/campaign ${{ matrix.parts }}
       # The log ends with a command that repeats each failure.
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-reports-${{ strategy.job-index }}
           include-hidden-files: true

@@ -17,7 +17,7 @@
     </dependency>
     <!-- The oldest JUnit that the extension supports. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.12.2</version><scope>test</scope></dependency>
-    <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><version>11.7.2</version><scope>test</scope></dependency>
+    <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><version>13.15.0</version><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>

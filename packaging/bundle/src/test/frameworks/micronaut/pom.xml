@@ -4,7 +4,8 @@
   <parent>
     <groupId>io.micronaut.platform</groupId>
     <artifactId>micronaut-parent</artifactId>
-    <version>4.10.8</version>
+    <!-- With 5.2.5, Maven could not resolve three BOMs that this parent imports. -->
+    <version>4.10.12</version>
     <relativePath />
   </parent>
   <groupId>harbor</groupId>

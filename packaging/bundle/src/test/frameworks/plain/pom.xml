@@ -33,7 +33,7 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-maven-plugin</artifactId><version>2.4.21</version>
+        <groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-maven-plugin</artifactId><version>2.5.0</version>
         <executions><execution><goals><goal>test-compile</goal></goals></execution></executions>
         <configuration><jvmTarget>25</jvmTarget><sourceDirs><dir>src/test/kotlin</dir></sourceDirs></configuration>
       </plugin>

@@ -7,6 +7,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- With 3.38.1 and 4.0.2.1, Maven could not resolve all artifacts of this build. -->
     <quarkus.version>3.33.2</quarkus.version>
   </properties>
   <dependencyManagement>
