@@ -67,12 +67,15 @@ final class ListLargeMethods {
                 addClasses(Path.of(entry));
             }
         }
-        Files.writeString(
-                Path.of(arguments[0]),
-                String.join("\n", METHODS)
-                        .replace("org/h2/", "{h2}")
-                        .replace("io/netty/", "{netty}")
-                        .replace("com/google/protobuf/", "{protobuf}"));
+        Path file = Path.of(arguments[0]);
+        String list = String.join("\n", METHODS)
+                .replace("org/h2/", "{h2}")
+                .replace("io/netty/", "{netty}")
+                .replace("com/google/protobuf/", "{protobuf}");
+        // A new file would give a new jar, and Maven would compile the modules that use it again.
+        if (!Files.exists(file) || !Files.readString(file).equals(list)) {
+            Files.writeString(file, list);
+        }
     }
 
     private static void addClasses(Path root) throws IOException {
