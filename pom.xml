@@ -101,13 +101,14 @@
 
     <!-- Most tests end before the optimizing compiler (level 4) pays off. Simulations and measurements use it. -->
     <test.compilerLevel>1</test.compilerLevel>
-    <test.simulatorCompilerLevel>1</test.simulatorCompilerLevel>
     <!-- To verify the classes that javac has just written takes a quarter of the start of a JVM. -->
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
-    <test.argLine>${test.verification} --enable-native-access=ALL-UNNAMED -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
+    <test.argLine>${test.verification} --enable-native-access=ALL-UNNAMED -Xmx1500m -Xms256m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- -Dtest.processors=8 tests the code for larger machines: the JVMs of tests and their children see that many processors. -->
     <test.processors />
     <test.processorOption />
+    <!-- Further options for the JVMs of tests. -->
+    <test.options />
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
     <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets,heaps,postgres,manual</test.excludedGroups>
     <test.groups />
@@ -276,7 +277,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration>
-          <argLine>${test.argLine} ${test.processorOption}</argLine>
+          <argLine>${test.argLine} ${test.processorOption} ${test.options}</argLine>
           <forkCount>${test.forks}</forkCount>
           <reuseForks>true</reuseForks>
           <trimStackTrace>false</trimStackTrace>

@@ -50,6 +50,12 @@
 
   <profiles>
     <profile>
+      <!-- No test of this module has nodes in other processes. -->
+      <id>tagged-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><test.fastTimers>true</test.fastTimers></properties>
+    </profile>
+    <profile>
       <!-- The archive for machines without Maven: the command line with its libraries. Repositories do not get it. -->
       <id>release</id>
       <build>

@@ -12,7 +12,6 @@
   <description>The wire: protobuf messages, the Transport interface and Netty framing.</description>
 
   <properties>
-    <test.forks>1</test.forks>
     <module.name>org.flotilladb.proto</module.name>
   </properties>
 

@@ -11,7 +11,11 @@
   <name>Flotilla :: region</name>
   <description>Everything below SQL: Stores, Regions, placement and the transaction client.</description>
 
-  <properties><module.name>org.flotilladb.region</module.name></properties>
+  <properties>
+    <!-- Many of its tests wait for a disk, and most other modules wait for it. -->
+    <test.forks>3</test.forks>
+    <module.name>org.flotilladb.region</module.name>
+  </properties>
 
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId></dependency>

@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Many of its tests wait for locks and for other processes. -->
-    <test.forks>3</test.forks>
+    <test.forks>4</test.forks>
     <!-- Its jar is empty. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

@@ -15,7 +15,6 @@
     <!-- A second JVM would compile the same code again. -->
     <test.forks>1</test.forks>
     <test.mode>concurrent</test.mode>
-    <test.compilerLevel>${test.simulatorCompilerLevel}</test.compilerLevel>
   </properties>
 
   <dependencies>

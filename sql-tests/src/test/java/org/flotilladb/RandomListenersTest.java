@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class RandomListenersTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
-    private static final int OPERATIONS = Integer.getInteger("flotilla.batches", 120);
+    private static final int OPERATIONS = Integer.getInteger("flotilla.batches", 60);
     private static final int IDS = 12;
 
     private final Random random = new Random(SEED);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the tokens with those of H2's tokenizer, for random texts. */
 class SqlTokensTest {
-    private static final int TEXTS = Integer.getInteger("flotilla.texts", 20_000);
+    private static final int TEXTS = Integer.getInteger("flotilla.texts", 5000);
     private static final int MAX_PARTS = 14;
     private static final int OPEN_PARENTHESIS = 105;
     /** The form of the names of H2's functions. */

@@ -29,6 +29,7 @@ class GarbageCollectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"mem", "file"})
+    @Tag("slow")
     void garbageCollectionRemovesVersionsOfUpdatedRows(String kind) throws SQLException {
         String url = "jdbc:flotilla:" + kind + ":" + (kind.equals("mem") ? "old-versions" : directory.resolve("db"));
         try (Connection connection = DriverManager.getConnection(url)) {

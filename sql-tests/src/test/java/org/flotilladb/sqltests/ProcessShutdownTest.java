@@ -70,6 +70,7 @@ class ProcessShutdownTest {
     }
 
     @Test
+    @Tag("slow")
     void deregistrationOfDriverReleasesNodeThreadsAndClasses(@TempDir Path folder) throws Exception {
         String url = "jdbc:flotilla:node:" + folder.resolve("d") + ";LISTEN=" + ReservedPorts.address();
         try (JavaProcess process = JavaProcess.start(folder, DeploysTwice.class.getName(), List.of(url))) {
@@ -79,6 +80,7 @@ class ProcessShutdownTest {
     }
 
     @Test
+    @Tag("slow")
     void closedDatabasesLeaveNoShutdownHookThreadOrRows(@TempDir Path folder) throws Exception {
         List<String> options = List.of("-Xmx512m", "--add-opens=java.base/java.lang=ALL-UNNAMED");
         String main = ClosesItsDatabase.class.getName();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A process ends while its threads read and write. The database closes without a crash. */
-@Tag("process")
+@Tag("slow")
 class ShutdownUnderLoadTest {
     private static final int ROWS = 2000;
 

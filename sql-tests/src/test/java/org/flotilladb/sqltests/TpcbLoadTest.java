@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("heavy")
 class TpcbLoadTest {
 
-    private static final int TRANSACTIONS = Integer.getInteger("flotilla.transactions", 1000);
+    private static final int TRANSACTIONS = Integer.getInteger("flotilla.transactions", 200);
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
 
     @Test

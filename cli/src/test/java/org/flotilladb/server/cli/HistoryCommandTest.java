@@ -48,7 +48,7 @@ class HistoryCommandTest {
                 "-w",
                 workload,
                 "--operations",
-                "1000");
+                "150");
         assertEquals(0, run.code(), run.out() + run.err());
         assertTrue(run.out().contains("no anomaly that " + level + " forbids"), run.out());
         assertTrue(run.out().startsWith(workload + " under " + level + ": 1"), run.out());

@@ -20,6 +20,7 @@ import org.flotilladb.postgres.PostgresPort;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ class PostgresCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void portOfAServerNeedsTlsAndLogsTheAddressOfItsClient() throws Exception {
         assertEquals(
                 0, CapturedMain.run("certs", folder.toString(), "127.0.0.1").code());

@@ -108,6 +108,7 @@ class RecoverCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void severalSurvivorsFormOneCluster() {
         stopAll();
         CapturedMain recovered =

@@ -405,6 +405,7 @@ class SecureClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void administratorOpensDatabaseOfApplicationThatWasFirst(boolean nodeOpensMain) throws Exception {
         String node = ReservedPorts.address();
         String own = ";CERTS=" + certificates.resolve("localhost");

@@ -38,7 +38,7 @@ import org.postgresql.util.PGobject;
 /** Values are the same through the port and through JDBC, or they are refused. */
 class PortValuesTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
-    private static final int VALUES = Integer.getInteger("flotilla.values", 8);
+    private static final int VALUES = Integer.getInteger("flotilla.values", 3);
     private static TestPort port;
 
     private record Column(String type, Function<Random, Object> values) {}

@@ -182,7 +182,7 @@ class LeaderPlacementTest {
     }
 
     @Test
-    @Tag("simulation")
+    @Tag("slow")
     void manualTransferHoldsForTenMinutes() {
         open(3, StoreRole.APPLICATION, 2);
         Node writer = home();
@@ -251,7 +251,7 @@ class LeaderPlacementTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 200})
-    @Tag("simulation")
+    @Tag("slow")
     void lossOfAllLeadersCostsOneElectionTime(int regionCount) {
         open(3, StoreRole.APPLICATION, regionCount);
         Node writer = follower();

@@ -72,6 +72,7 @@ class RegionSizesTest {
     }
 
     @Test
+    @Tag("slow")
     void regionIsSplitForFurtherStoresAndMergedWhenTheyLeave() {
         open(UnaryOperator.identity(), SERVER, SERVER, SERVER, SERVER, SERVER);
         setLastTwoStores(StoreState.STORE_DRAINING);

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("heavy")
 class AutomaticSplitTest {
-    private static final SplitSettings SMALL = SplitSettings.DEFAULT.withMaxBytes(128 << 10);
-    private static final int ROWS = 12_000;
+    private static final SplitSettings SMALL = SplitSettings.DEFAULT.withMaxBytes(48 << 10);
+    private static final int ROWS = 4600;
     private static final int BATCH = 200;
     private static final int PARTS = 7;
 

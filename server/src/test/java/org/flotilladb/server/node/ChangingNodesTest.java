@@ -141,7 +141,7 @@ class ChangingNodesTest {
     }
 
     @Test
-    @Tag("heavy")
+    @Tag("slow")
     void ephemeralNodesLeaveOrAreReplacedAndJoinAgainWithTheirDirectories() {
         List<String> peers = ReservedPorts.addresses(3);
         List<String> all = Stream.concat(peers.stream(), Stream.of(ReservedPorts.address()))

@@ -77,6 +77,7 @@ class JoiningNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void joinedNodesReplaceFirstNode() throws Exception {
         String file = "jdbc:flotilla:file:" + folder.resolve("shop");
         try (Connection connection = DriverManager.getConnection(file)) {

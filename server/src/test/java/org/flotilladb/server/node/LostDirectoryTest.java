@@ -107,6 +107,7 @@ class LostDirectoryTest {
     }
 
     @Test
+    @Tag("slow")
     void emptyNodeThatStartsBeforeTheOthersIsReplacedAfterRestart() throws Exception {
         List.of(0, 1, 2).forEach(this::stop);
         start(2, "empty", 30_000);

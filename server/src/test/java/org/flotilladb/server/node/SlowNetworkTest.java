@@ -120,7 +120,7 @@ class SlowNetworkTest {
     }
 
     @Test
-    @Tag("heavy")
+    @Tag("slow")
     void entryCrossesSlowLinksBetweenNodesOnce() throws Exception {
         links.forEach(link -> link.slow = sender -> !ThrottledLink.CLIENTS.test(sender));
         insert(1, ROW_BYTES);

@@ -52,7 +52,7 @@ abstract class BankDeployment {
     private static final int MAX_STARTING = 2;
 
     /**
-     * Only the optimizing compiler uses the processor's instructions for TLS. If it compiled everything, ten of them would take
+     * Only the optimizing compiler uses the processor's instructions for TLS, which further rows need. If it compiled everything, ten of them would take
      * the processors that the instances share here.
      */
     private static final String COMPILER_DIRECTIVES = """
@@ -94,14 +94,17 @@ abstract class BankDeployment {
             String url = "jdbc:flotilla:node:data" + number + ";DISCOVER=" + NAME + ":" + port
                     + ";EXPECT=3;EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";START_TIMEOUT_MS=" + TIMEOUT_MS
                     + ";OPERATION_TIMEOUT_MS=" + TIMEOUT_MS + settings;
-            List<String> options = JavaProcess.usualOptionsAnd(
+            List<String> options = new ArrayList<>(JavaProcess.usualOptionsAnd(
                     "-Djdk.net.hosts.file=" + hosts(),
                     "-Dsun.net.inetaddr.ttl=1",
-                    "-XX:TieredStopAtLevel=4",
-                    "-XX:+UnlockDiagnosticVMOptions",
-                    "-XX:CompilerDirectivesFile=compiler.json",
-                    "-XX:-DisplayVMOutput",
-                    "-Dflotilla.http=" + host() + ":" + httpPort);
+                    "-Dflotilla.http=" + host() + ":" + httpPort));
+            if (MEGABYTES > 0) {
+                options.addAll(List.of(
+                        "-XX:TieredStopAtLevel=4",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:CompilerDirectivesFile=compiler.json",
+                        "-XX:-DisplayVMOutput"));
+            }
             process = JavaProcess.start(folder, command(options, BankInstance.class, url, "" + number), this::printed);
         }
 

@@ -20,7 +20,7 @@ import org.flotilladb.FlotillaDataSource;
 final class BankInstance {
     static final int ACCOUNTS = 1000;
 
-    private static final long PAUSE_NS = 30_000_000;
+    private static final long PAUSE_NS = 100_000_000;
     private static volatile boolean ending;
 
     private BankInstance() {}

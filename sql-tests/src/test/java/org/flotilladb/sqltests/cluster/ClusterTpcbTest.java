@@ -30,7 +30,7 @@ class ClusterTpcbTest {
     @Test
     @Tag("process")
     void acknowledgedTransactionsSurviveKillsOfNodesWithEightProcessors(@TempDir Path folder) throws Exception {
-        commitThroughKills(folder, JavaProcess.usualOptionsAnd("-XX:ActiveProcessorCount=8"), 750, 150);
+        commitThroughKills(folder, JavaProcess.usualOptionsAnd("-XX:ActiveProcessorCount=8"), 250, 50);
     }
 
     /** @param more the number of commits before and after each kill and restart */

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application whose node leads nothing inserts rows with generated keys, which get their locks later. */
-@Tag("heavy")
+@Tag("slow")
 @Timeout(300)
 class GeneratedKeysAtFollowerTest {
     private static final String INSERT = "INSERT INTO orders (account) VALUES (1)";

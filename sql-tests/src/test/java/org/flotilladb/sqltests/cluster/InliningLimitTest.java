@@ -15,26 +15,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The compiler directive of a node in an application, in a JVM whose options are not those of the tests. */
 @Tag("process")
 @Timeout(300)
 class InliningLimitTest {
+    @Test
+    void nodeLimitsOnlyItsOwnClasses(@TempDir Path folder) throws Exception {
+        assertDirectives("org/h2/*.*, org/flotilladb/*.* true", "-Dother=1", 2, folder);
+    }
+
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "-Dflotilla.limitInlining=false | ''",
-                "-XX:FreqInlineSize=200 | ''",
-                "-Dother=1 | org/h2/*.*, org/flotilladb/*.* true"
-            })
-    void nodeLimitsOnlyItsOwnClassesUnlessTheUserHasDecided(String option, String expected, @TempDir Path folder)
-            throws Exception {
-        assertDirectives(expected, option, 2, folder);
+    @ValueSource(strings = {"-Dflotilla.limitInlining=false", "-XX:FreqInlineSize=200"})
+    @Tag("slow")
+    void nodeLimitsNothingIfTheUserHasDecided(String option, @TempDir Path folder) throws Exception {
+        assertDirectives("", option, 2, folder);
     }
 
     @Test
+    @Tag("slow")
     void nodeLimitsNothingWithEightProcessors(@TempDir Path folder) throws Exception {
         assertDirectives("", "-Dother=1", 8, folder);
     }

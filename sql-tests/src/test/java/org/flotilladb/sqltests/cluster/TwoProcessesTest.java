@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** This process and a shell in another process use one cluster concurrently. */
-@Tag("process")
+@Tag("slow")
 class TwoProcessesTest {
 
     private static final long TIMEOUT_MS = 60_000;

@@ -82,6 +82,7 @@ class CommandLineErrorsTest {
         "jdbc:flotilla:mem:x;LOCK_TIMEOUTS=5, LOCK_TIMEOUT",
         "jdbc:flotilla:mem:x;AUTO_SERVER=TRUE, AUTO_SERVER"
     })
+    @Tag("slow")
     void invalidUrlOrSettingIsReported(String url, String word) throws Exception {
         assertErrorMessage(shell(url), word);
     }
@@ -144,6 +145,7 @@ class CommandLineErrorsTest {
     }
 
     @Test
+    @Tag("slow")
     void newerDataFormatIsRejected() throws Exception {
         Path data = folder.resolve("newer");
         String url = "jdbc:flotilla:file:" + data;
@@ -166,6 +168,7 @@ class CommandLineErrorsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"FLOTILLA", "log/CURRENT", "data/CURRENT", "log/MANIFEST", "data/MANIFEST"})
+    @Tag("slow")
     void damagedDataDirectoryIsReported(String damaged) throws Exception {
         Path data = folder.resolve("damaged");
         String url = "jdbc:flotilla:file:" + data;
@@ -195,6 +198,7 @@ class CommandLineErrorsTest {
     }
 
     @Test
+    @Tag("slow")
     void invalidCommandLineIsReported() throws Exception {
         assertErrorMessage(List.of("serve"), "serve", "--help");
         assertErrorMessage(List.of("server", "--data", "x"), "--listen", "--help");

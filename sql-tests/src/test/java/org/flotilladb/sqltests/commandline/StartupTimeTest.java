@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Prints the time of a start. It asserts no limit, which a busy machine would exceed. */
-@Tag("process")
+@Tag("slow")
 class StartupTimeTest {
 
     @Test

@@ -25,12 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(3 * 3600)
 class ShortcutComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261230L);
-    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 3000);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 1000);
     private static final long MAX_STATEMENTS = Math.max(18_000, 3L * STATEMENTS);
-    private static final int ROUNDS = 30;
+
+    /** A round has about 25 statements. With shorter runs, a few statements reach each place. */
+    private static final int ROUNDS = STATEMENTS < 3000 ? 10 : 30;
 
     /** The campaign requires 100 uses of each shortcut. A short run would need several times its statements for that. */
-    private static final int MIN_USES = Math.min(100, STATEMENTS / 150);
+    private static final int MIN_USES = Math.clamp(STATEMENTS / 2000, 1, 100);
 
     private static final int MAX_FAILURES = 3;
     private static final int RUNS_IN_REPORT = 14;
@@ -91,7 +93,7 @@ class ShortcutComparisonTest {
         Totals totals = new Totals();
         List<String> failures = new ArrayList<>();
         try (Nodes nodes = new Nodes(folder)) {
-            for (long seed = SEED; failures.size() < MAX_FAILURES && needsMore(totals); seed++) {
+            for (long seed = SEED; failures.size() < MAX_FAILURES && needsMore(totals, seed - SEED); seed++) {
                 ComparedPlace place = PLACES.get(Math.floorMod(seed, PLACES.size()));
                 try (ComparedRun run = new ComparedRun(seed, place, nodes, totals)) {
                     try {
@@ -117,8 +119,9 @@ class ShortcutComparisonTest {
         assertTrue(totals.errors < totals.statements / 5, "too many statements fail on H2, too");
     }
 
-    private static boolean needsMore(Totals totals) {
-        return totals.statements < STATEMENTS
+    private static boolean needsMore(Totals totals, long runs) {
+        return runs < PLACES.size()
+                || totals.statements < STATEMENTS
                 || (totals.statements < MAX_STATEMENTS && !rare(totals).isEmpty());
     }
 

@@ -52,6 +52,9 @@ class ErrorsInThreadsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final long ARMED_NS = 2_500_000_000L;
 
+    /** Each kind of thread works several times while the faults are armed, and the shops leave the processors to other tests. */
+    private static final Duration PACE = Duration.ofMillis(200);
+
     private final Random random = new Random(SEED);
     private final ThreadFaults faults = new ThreadFaults();
     private final Parts parts = new Parts();
@@ -202,7 +205,7 @@ class ErrorsInThreadsTest {
     }
 
     private void open(String url) throws SQLException {
-        shops.add(parts.keep(new HostingShop(url, shops.size())));
+        shops.add(parts.keep(new HostingShop(url, shops.size(), PACE)));
     }
 
     /** @param essential kinds of threads in which an Error must have occurred */

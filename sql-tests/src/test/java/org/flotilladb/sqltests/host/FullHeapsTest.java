@@ -92,7 +92,7 @@ class FullHeapsTest {
         private Instance() {}
 
         public static void main(String[] arguments) throws IOException, SQLException {
-            HostingShop shop = new HostingShop(arguments[0], Integer.parseInt(arguments[1]));
+            HostingShop shop = new HostingShop(arguments[0], Integer.parseInt(arguments[1]), Duration.ofMillis(30));
             Path backups = Path.of(arguments[2]);
             shop.run("CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1d', 2, '1s')");
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

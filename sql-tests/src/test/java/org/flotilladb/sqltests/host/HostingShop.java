@@ -32,6 +32,7 @@ final class HostingShop implements AutoCloseable {
     private static final long PAUSE_NS = 30_000_000;
 
     private final int number;
+    private final Duration pace;
     private final HikariDataSource pool = new HikariDataSource();
     private final List<Changes.Registration> listeners = new ArrayList<>();
     private final List<Thread> sellers = new ArrayList<>();
@@ -46,8 +47,10 @@ final class HostingShop implements AutoCloseable {
     private volatile Throwable lastFailure;
     private volatile boolean closed;
 
-    HostingShop(String url, int number) throws SQLException {
+    /** @param pace the pause of a seller between two sales, and of a listener between two reads */
+    HostingShop(String url, int number, Duration pace) throws SQLException {
         this.number = number;
+        this.pace = pace;
         pool.setJdbcUrl(url);
         // It has room for the connections that it loses.
         pool.setMaximumPoolSize(100);
@@ -68,7 +71,7 @@ final class HostingShop implements AutoCloseable {
     }
 
     private Changes changes() {
-        return Changes.of(pool).tables("sale").interval(Duration.ofMillis(50));
+        return Changes.of(pool).tables("sale").interval(pace);
     }
 
     private void heard(Changes.Batch batch, int how) {
@@ -91,7 +94,7 @@ final class HostingShop implements AutoCloseable {
     private void sellUntilClosed(int seller) {
         for (int id = SELLERS + seller; !closed && id < MAX_SALES; id += SELLERS) {
             try {
-                LockSupport.parkNanos(PAUSE_NS);
+                LockSupport.parkNanos(pace.toNanos());
                 sell(id);
                 lastSales.set(seller, id);
             } catch (Throwable e) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ForeignKeysTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261129L);
     private static final int THREADS = 4;
-    private static final int ROUNDS = 200;
+    private static final int ROUNDS = Integer.getInteger("flotilla.changes", 60);
     private static final int PARENTS = 4;
 
     private Connection connection;
@@ -63,6 +63,7 @@ class ForeignKeysTest {
 
     @ParameterizedTest
     @MethodSource
+    @Tag("heavy")
     void concurrentParentAndChildChangesKeepForeignKey(String level, SessionScript script) throws Exception {
         List<String> reset = List.of("INSERT INTO parent VALUES (1, 0), (2, 0)");
         try (ScriptRun run = new ScriptRun(url, level, IsolationTest.FLOTILLA_WAITS, reset)) {

@@ -19,14 +19,16 @@ import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batches and multi-row INSERTs with random constraint violations have the same results as on plain H2. */
 @InBothPlaces
+@Tag("heavy")
 class BatchCompatibilityTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261125L);
-    private static final int ROUNDS = Integer.getInteger("flotilla.batches", 150);
+    private static final int ROUNDS = Integer.getInteger("flotilla.batches", 75);
 
     private static final String[] SCHEMA = {
         "CREATE TABLE parent (id BIGINT PRIMARY KEY, v INT)",

@@ -28,7 +28,7 @@ class ConnectionValidityTest {
     }
 
     @Test
-    @Tag("process")
+    @Tag("slow")
     void connectionWithoutClusterIsInvalid(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, 1);
                 Connection connection = DriverManager.getConnection(cluster.url("main"));

@@ -132,7 +132,7 @@ class ConstraintIndexTest {
     }
 
     @Test
-    @Tag("heavy")
+    @Tag("slow")
     void liquibaseSeesTheIndexesOfH2AndBothToolsDropEverything(@TempDir Path folder) throws Exception {
         try (Connection plain = DriverManager.getConnection("jdbc:h2:mem:" + connection.getCatalog())) {
             execute(plain, SCHEMA);

@@ -228,6 +228,7 @@ class EndlessStatementsTest {
     }
 
     @Test
+    @Tag("slow")
     void terminateFreesTheLocksOfStatementThatCannotBeInterrupted() throws Exception {
         db.setAutoCommit(false);
         String sql = place == SqlPlace.CLIENT ? uninterruptible() : null;

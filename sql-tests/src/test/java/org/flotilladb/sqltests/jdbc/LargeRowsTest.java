@@ -97,6 +97,7 @@ class LargeRowsTest {
     }
 
     @Test
+    @Tag("slow")
     void rowOfSeveralLobsAndLongTextIsReadAsWritten() throws SQLException {
         run("CREATE TABLE t (a BLOB, b CLOB, c BLOB, v VARCHAR)");
         byte[] bytes = new byte[11 * MIB];
@@ -148,6 +149,7 @@ class LargeRowsTest {
     }
 
     @Test
+    @Tag("slow")
     void jobAndParameterMeetTheSameLimits() throws SQLException {
         run("CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR)", "INSERT INTO t (id) SELECT X FROM SYSTEM_RANGE(1, 3000)");
         try (PreparedStatement update = db.prepareStatement("UPDATE t SET a = ? WHERE id = 1")) {

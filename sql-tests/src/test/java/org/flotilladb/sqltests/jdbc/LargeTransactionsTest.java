@@ -66,6 +66,7 @@ class LargeTransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void batchReportsRowAboveLimit() throws SQLException {
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t VALUES (?, ?, REPEAT('x', 80))")) {
             int done = 0;

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.flotilladb.sqltests.SqlPlace;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Flotilla computes LIKE and regular expressions itself, so that it can cancel them. The results and errors are those of H2. */
+@Tag("heavy")
 class MatchComparisonTest {
     private static final List<String> EXPRESSIONS = List.of(
             "t LIKE p",

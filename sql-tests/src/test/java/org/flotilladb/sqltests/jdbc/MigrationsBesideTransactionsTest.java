@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What open transactions notice of DDL statements, with real locks and fences. */
 @ExtendWith(SqlPlace.NodeStop.class)
+@Tag("heavy")
 class MigrationsBesideTransactionsTest {
     private static final String DONE = "done";
 

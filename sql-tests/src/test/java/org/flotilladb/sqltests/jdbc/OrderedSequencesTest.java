@@ -91,6 +91,7 @@ public class OrderedSequencesTest {
                 "START WITH -5 INCREMENT BY -3 MINVALUE -9000000000 | ''",
                 "START WITH 1 MAXVALUE 30000 | ''"
             })
+    @Tag("slow")
     void processesInTurnsGetTheValuesOfOneH2(String options, String settings) throws SQLException {
         Random random = new Random(SEED);
         try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:" + settings);

@@ -15,12 +15,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Queries read about as many rows as their best plan needs. EXPLAIN ANALYZE counts them. */
+@Tag("heavy")
 public class PlansTest {
     private static final Pattern FOUND = Pattern.compile("found ([\\d,]+) rows? in ([\\d,]+) search");
     private static final String URL = "jdbc:flotilla:mem:plans";
@@ -110,6 +112,7 @@ public class PlansTest {
     }
 
     @Test
+    @Tag("slow")
     void clientWithoutANodeGainsAsWell(@TempDir Path folder) throws Exception {
         try (RemoteDatabase remote = new RemoteDatabase(folder)) {
             fill(remote.flotilla);

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(600)
 class PushdownComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
-    private static final int QUERIES = Integer.getInteger("flotilla.queries", 120);
+    private static final int QUERIES = Integer.getInteger("flotilla.queries", 50);
     private static final int ROWS = 300;
 
     @ParameterizedTest

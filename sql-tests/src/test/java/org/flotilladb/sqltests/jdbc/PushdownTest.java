@@ -135,6 +135,7 @@ class PushdownTest {
     }
 
     @Test
+    @Tag("slow")
     void partsOfOneRegionCoverUnevenlySpreadRows() throws SQLException {
         database.assertSame(
                 "CREATE TABLE uneven (id BIGINT PRIMARY KEY)",

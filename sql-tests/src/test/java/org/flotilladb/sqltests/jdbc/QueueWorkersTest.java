@@ -88,6 +88,7 @@ class QueueWorkersTest {
     }
 
     @Test
+    @Tag("slow")
     void lockingQueryReturnsTheRowsOfThePlainOne() throws SQLException {
         Random random = new Random(Long.getLong("flotilla.seed", 1));
         run(

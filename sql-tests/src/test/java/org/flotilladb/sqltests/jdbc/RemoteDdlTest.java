@@ -107,6 +107,7 @@ class RemoteDdlTest {
     }
 
     @Test
+    @Tag("slow")
     void lockHolderCommitsAfterManyOtherTablesHaveChanged() throws SQLException {
         connection.setAutoCommit(false);
         assertEquals("one", value(statement, "SELECT v FROM t WHERE id = 1 FOR UPDATE"));

@@ -123,6 +123,7 @@ class RemoteRequestsTest {
                 "n = (SELECT MAX(n) FROM t) + 1, u = n + 1 WHERE id = 1",
                 "n = n + 1, u = CASE id WHEN 1 THEN n + 1 END WHERE id <= 2"
             })
+    @Tag("slow")
     void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String change) throws Exception {
         Callable<Void> writer = () -> {
             try (Connection connection = database.connect()) {

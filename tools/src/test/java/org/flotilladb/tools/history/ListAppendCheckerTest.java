@@ -221,6 +221,7 @@ class ListAppendCheckerTest {
 
     /** The histories of a serial database have no anomaly. With one seeded stale read, each of them has one. */
     @Test
+    @Tag("heavy")
     void generatedHistoriesHaveAnomaliesOnlyAfterAStaleRead() {
         long first = Long.getLong("flotilla.seed", 1L);
         for (long seed = first; seed < first + 50; seed++) {
@@ -233,7 +234,7 @@ class ListAppendCheckerTest {
     }
 
     @Test
-    @Tag("heavy")
+    @Tag("slow")
     void checkerHandles200000Operations() {
         ClientHistory history = new SerialLists(5).run(200_000).history();
         long beganNs = System.nanoTime();

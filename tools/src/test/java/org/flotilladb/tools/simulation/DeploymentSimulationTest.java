@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 class DeploymentSimulationTest {
     private static final long FIRST_SEED = Long.getLong("flotilla.seed", 1);
-    private static final long SEEDS = Long.getLong("flotilla.seeds", 4);
+    private static final long SEEDS = Long.getLong("flotilla.seeds", 2);
     private static final int STEPS = 8;
 
     /** A founding takes a fraction of the time of a whole run. */

@@ -27,11 +27,13 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups that hibernate, and events that wake them, on simulated nodes. */
+@Tag("simulation")
 class HibernationScenarioTest {
     private static final long MS = 1_000_000L;
     private static final long LIMIT_MS = 30_000;

@@ -26,6 +26,7 @@ import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The rules of docs/internals/transactions.md. A scenario returns whether the promise has held. It runs with its rule, and with a
  * seeded bug that switches the rule off.
  */
+@Tag("simulation")
 class LastingLocksScenarioTest extends ReadScenario {
     /** In another Region than {@link #KEY}, on which the holder of the lock works. */
     private static final byte[] LOCK = WorkloadKeys.bytes(WorkloadKeys.branch(WorkloadKeys.BRANCHES - 1) + "k");

@@ -73,10 +73,11 @@ class ListHistoryTest {
         Set<FaultKind> faults =
                 EnumSet.of(FaultKind.CRASH, FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.LEADER_CUT_OFF);
         long first = Long.getLong("flotilla.seed", 1);
-        for (long seed = first; seed < first + 3; seed++) {
-            judge(SimulationSettings.of(seed).withFaults(faults));
-        }
-        LEVELS.forEach(level -> assertTrue(totals.get(level).spread > 0, level + ": " + totals.get(level)));
+        long seed = first;
+        do {
+            assertTrue(seed < first + 3, "a level has no transaction in several Regions: " + totals);
+            judge(SimulationSettings.of(seed++).withFaults(faults));
+        } while (LEVELS.stream().anyMatch(level -> totals.get(level).spread == 0));
     }
 
     @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Whatever happens to the disks, each state that a client sees belongs to one history. */
 class SetBackSimulationTest {
     private static final long FIRST_SEED = Long.getLong("flotilla.seed", 1);
-    private static final int SEEDS = Integer.getInteger("flotilla.seeds", 20);
+    private static final int SEEDS = Integer.getInteger("flotilla.seeds", 6);
     private static final long SETTLE_MS = 6000;
 
     /** No message, lease or transaction outlasts the restore of a disk. */

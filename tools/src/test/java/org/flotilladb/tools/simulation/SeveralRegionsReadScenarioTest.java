@@ -366,7 +366,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
     /** The writer commits to two Regions 100 times a second, beside the rows that the statements read. */
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
-    @Tag("heavy")
+    @Tag("slow")
     void statementsStayLocalUnderConstantWritesToOtherRows(int regions) {
         formWithAllRules();
         List<byte[]> read =

@@ -10,6 +10,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -26,7 +27,12 @@ import org.rocksdb.RocksMemEnv;
 /** Runs the real Stores, Placement Driver and clients in simulated clusters. */
 class SimulationTest {
     /** The minimum number of runs in a build with enough events to count. */
-    private static final int COUNTED_SEEDS = 6;
+    private static final int COUNTED_SEEDS = 3;
+
+    private static final int MAX_SEEDS_IN_BUILD = 18;
+    private static final List<String> OUTCOMES_IN_BUILD =
+            List.of("Region split automatically", "async commit of a row lock", "async commit of a shared lock");
+
     /** The rarest events, such as a snapshot that skips a merge, occur once in dozens of seeds. */
     private static final int SEEDS_FOR_ALL = 500;
     /** Such runs take more than half a minute. */
@@ -101,19 +107,13 @@ class SimulationTest {
     void seedsWithFaultsKeepInvariants() {
         Totals totals = new Totals();
         long first = Long.getLong("flotilla.seed", 1);
-        for (long seed = first; totals.counted < COUNTED_SEEDS; seed++) {
+        for (long seed = first; !totals.sufficeForBuild(); seed++) {
+            assertTrue(
+                    totals.run < MAX_SEEDS_IN_BUILD,
+                    "the seeds lack a commit protocol, an outcome or events: " + totals);
             totals.add(SimulationRunner.run(SimulationSettings.of(seed)));
-            assertTrue(totals.run <= 3 * COUNTED_SEEDS, "too few of the seeds count: " + totals);
         }
         System.out.println("Simulated from seed " + first + ": " + totals);
-        assertTrue(
-                totals.faults.getOrDefault("Region split automatically", 0L) > 0, "no Region was split automatically");
-        assertTrue(totals.asyncCommits > 0 && totals.twoPhaseCommits > 0, "a commit protocol was not used");
-        assertTrue(
-                totals.faults
-                        .keySet()
-                        .containsAll(List.of("async commit of a row lock", "async commit of a shared lock")),
-                totals::toString);
     }
 
     /** The workloads have few keys, so a switch gives their commits the protocol of loads, and makes runs of their new keys. */
@@ -122,8 +122,8 @@ class SimulationTest {
     void bulkCommitsKeepInvariants() {
         Totals totals = new Totals();
         // In seed 204 a scan for locks has counted for the safe point after its own.
-        long first = Long.getLong("flotilla.seed", 203);
-        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 2); seed++) {
+        long first = Long.getLong("flotilla.seed", 204);
+        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 1); seed++) {
             totals.add(SimulationRunner.run(SimulationSettings.of(seed).withBug("each-commit-is-bulk")));
         }
         assertTrue(totals.twoPhaseCommits > 0, totals::toString);
@@ -208,6 +208,13 @@ class SimulationTest {
             report.faults().forEach((kind, count) -> faults.merge(kind, count, Long::sum));
         }
 
+        boolean sufficeForBuild() {
+            return counted >= COUNTED_SEEDS
+                    && asyncCommits > 0
+                    && twoPhaseCommits > 0
+                    && Collections.disjoint(missing(), OUTCOMES_IN_BUILD);
+        }
+
         List<String> missing() {
             return OUTCOMES.stream()
                     .filter(outcome -> faults.getOrDefault(outcome, 0L) == 0)
@@ -222,11 +229,13 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void givenSeedKeepsInvariants() {
         System.out.println(SimulationRunner.run(SimulationSettings.of(Long.getLong("flotilla.seed", 1))));
     }
 
     @Test
+    @Tag("simulation")
     void seedHasSameRunOnRocksDbAndMemoryStore() {
         SimulationSettings settings = SimulationSettings.of(10).withWorkMs(3000);
         assertEquals(

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CodecTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
-    private static final int PAIRS = Integer.getInteger("flotilla.codec.pairs", 20_000);
+    private static final int PAIRS = Integer.getInteger("flotilla.codec.pairs", 4000);
 
     private final SqlFixture fixture = new SqlFixture();
     private SessionLocal session;

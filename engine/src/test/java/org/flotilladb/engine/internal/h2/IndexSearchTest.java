@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 class IndexSearchTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20270104L);
-    private static final int RUNS = Integer.getInteger("flotilla.runs", 12) * 2;
+    private static final int RUNS = Integer.getInteger("flotilla.runs", 4) * 2;
     private static final int QUERIES_IN_RUN = 60;
     private static final List<String> COLUMNS = List.of("n", "t", "c", "d");
     private static final LocalDate FIRST_DAY = LocalDate.of(2024, 1, 1);

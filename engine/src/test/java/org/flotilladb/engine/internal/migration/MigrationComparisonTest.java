@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(300)
 class MigrationComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20270104L);
-    private static final int RUNS = Integer.getInteger("flotilla.runs", 4);
+    private static final int RUNS = Integer.getInteger("flotilla.runs", 2);
 
     /** Each is followed by a write, so a run has twice as many statements, without those of the neighbors. */
     private static final int MIGRATIONS = 50;

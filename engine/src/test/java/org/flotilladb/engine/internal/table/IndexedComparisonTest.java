@@ -28,7 +28,7 @@ class IndexedComparisonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTC", "America/New_York", "+05:30"})
-    @Tag("heavy")
+    @Tag("slow")
     void indexFindsEqualValuesOfOtherTypes(String timeZone) throws SQLException {
         List<String> differences = new ArrayList<>();
         int compared = 0;

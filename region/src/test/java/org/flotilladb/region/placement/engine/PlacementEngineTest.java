@@ -88,7 +88,7 @@ class PlacementEngineTest {
                 "useless-learner-stays",
                 "balance-without-end"
             })
-    @Tag("simulation")
+    @Tag("bugs")
     void seededBugIsDetected(String rule) {
         for (long seed = 1; seed <= SEEDS; seed++) {
             boolean[] hit = new boolean[1];

@@ -29,6 +29,7 @@ import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.CheckSettings;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Real files with a changed byte. Reads of their rows fail or are served by another replica, and never return wrong
  * data.
  */
+@Tag("heavy")
 class DamagedFilesTest {
     @TempDir
     Path directory;

@@ -29,12 +29,14 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.CheckSettings;
 import org.flotilladb.region.store.common.PeerView;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real files of which some are damaged, until the Store is repaired. */
 @Timeout(300)
+@Tag("heavy")
 class RepairedStoresTest {
     private static final byte[] NOTE = "note".getBytes(StandardCharsets.UTF_8);
 
