@@ -22,10 +22,9 @@ jobs:
           - simulation
           - kills
           - histories migrations
-          - processors
           - heaps packaging
           - sessions figures restarts
-          - upgrades suites
+          - refusals suites
           - frameworks jlink repository staged
     steps:
       - uses: actions/checkout@v7
