@@ -17,12 +17,12 @@ jobs:
       fail-fast: false
       matrix:
         parts:
-          - properties raft bugs
+          - modules properties raft bugs
           - comparison
           - simulation
           - kills
           - histories migrations
-          - heaps packaging
+          - heaps release packaging
           - sessions figures restarts
           - refusals suites
           - frameworks jlink repository staged

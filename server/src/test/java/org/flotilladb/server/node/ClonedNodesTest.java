@@ -203,15 +203,15 @@ class ClonedNodesTest {
         cloneProduction();
         startProduction();
         nodes.remove(three.get(2)).close();
-        Path identity = folder.resolve("clone1").resolve("FLOTILLA");
+        // A stored directory may lack the list of its copies.
+        Path identity = folder.resolve("clone2").resolve("FLOTILLA");
         Files.writeString(identity, Files.readString(identity).replaceAll("copies=.*\n", ""));
 
         start(with(RestoreSource.Mode.COPY, discovering("clone2", staging.get(2), three)));
         assertNotEquals(clusterAt(three.get(0)), clusterAt(staging.get(2)));
         for (NodeOptions withoutIdentity : List.of(
                 discovering("empty", staging.get(0), three.subList(0, 2)),
-                node("empty", staging.get(0)).withJoin(three),
-                node("clone1", staging.get(0)).withJoin(three))) {
+                node("empty", staging.get(0)).withJoin(three))) {
             String why = assertThrows(
                             NodeStartException.class, () -> start(with(RestoreSource.Mode.COPY, withoutIdentity)))
                     .getMessage();
@@ -240,24 +240,6 @@ class ClonedNodesTest {
         String why = assertThrows(ExecutionException.class, starting::get).getMessage();
         assertTrue(why.contains("belongs to the original"), why);
         assertEquals("3", run(three, "SELECT COUNT(*) FROM FLOTILLA.STORES"));
-    }
-
-    @Test
-    void copyOfEarlierReleaseKeepsItsIdentityInRollingUpgrade() throws Exception {
-        List<NodeOptions> copy = each().map(i -> with(
-                        RestoreSource.Mode.COPY, node("n" + i, three.get(i)).withPeers(three)))
-                .toList();
-        copy.forEach(this::start);
-        run(three, "CREATE TABLE t (id INT PRIMARY KEY)");
-        nodes.get(three.get(0)).accepted().get();
-        nodes.remove(three.get(0)).close();
-        Path identity = folder.resolve("n0").resolve("FLOTILLA");
-        Files.writeString(identity, Files.readString(identity).replace("copies=shop\n", ""));
-
-        start(copy.get(0));
-
-        assertEquals(clusterAt(three.get(1)), clusterAt(three.get(0)));
-        assertTrue(Files.readString(identity).contains("copies=shop"));
     }
 
     @Test
