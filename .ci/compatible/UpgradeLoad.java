@@ -1,5 +1,6 @@
 import java.nio.file.*;
 import java.sql.*;
+import java.util.List;
 import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.*;

@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         parts:
-          - modules properties raft bugs
+          - tagged properties raft bugs
           - comparison
           - simulation
           - kills

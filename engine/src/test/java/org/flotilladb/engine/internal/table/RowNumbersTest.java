@@ -80,7 +80,6 @@ class RowNumbersTest {
 
         run(session, ("ALTER TABLE t " + change).split(";"));
 
-        // Earlier releases use the counter without a look at the rows.
         long next = stored.advance(counterKey(), 1, 0);
         check(session, "SELECT COUNT(*) FROM t WHERE _ROWID_ BETWEEN " + next + " AND " + next + " + 1000000", "0");
         insertsRows(session);
