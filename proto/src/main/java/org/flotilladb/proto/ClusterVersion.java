@@ -13,7 +13,7 @@ public final class ClusterVersion {
     public static final int OLDEST = 10;
 
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 10;
+    public static final int HIGHEST = 11;
 
     private ClusterVersion() {}
 }
