@@ -18,7 +18,6 @@ import java.util.stream.Stream;
 import org.flotilladb.base.LocalFiles;
 import org.flotilladb.engine.factory.TestedH2;
 import org.flotilladb.proto.tls.CertificateFiles;
-import org.slf4j.LoggerFactory;
 
 /**
  * A parsed URL, combined with the properties of a connection.
@@ -87,12 +86,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             addAll(url, settings, rest.substring(end + 1), semicolon >= 0 ? ";" : "&");
         }
         if (properties != null) {
-            for (String key : properties.stringPropertyNames()) {
-                if (!add(url, settings, key, properties.getProperty(key))) {
-                    // Pools keep the properties of the driver that they had before.
-                    UrlSettings.firstWarning(key).ifPresent(LoggerFactory.getLogger(JdbcUrl.class)::warn);
-                }
-            }
+            addAll(url, settings, properties);
         }
         if (settings.containsKey(UrlSetting.DEFAULT_LOCK_TIMEOUT)) {
             settings.putIfAbsent(UrlSetting.LOCK_TIMEOUT, settings.get(UrlSetting.DEFAULT_LOCK_TIMEOUT));
@@ -333,6 +327,26 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         }
         if (unknown != null && !"TRUE".equals(settings.get(UrlSetting.IGNORE_UNKNOWN_SETTINGS))) {
             throw UrlSettings.unknown(unknown);
+        }
+    }
+
+    private static void addAll(String url, Map<UrlSetting, String> settings, Properties properties)
+            throws SQLException {
+        Map<String, String> texts = new TreeMap<>();
+        properties.stringPropertyNames().forEach(key -> texts.put(key, properties.getProperty(key)));
+        // Those names omit a value that is a path or a number.
+        properties.forEach((key, value) ->
+                texts.put(key.toString(), value instanceof char[] secret ? new String(secret) : value.toString()));
+        List<String> unknown = new ArrayList<>();
+        for (Map.Entry<String, String> each : texts.entrySet()) {
+            if (!add(url, settings, each.getKey(), each.getValue())) {
+                unknown.add(each.getKey());
+            }
+        }
+        if (!"TRUE".equals(settings.get(UrlSetting.IGNORE_UNKNOWN_SETTINGS))) {
+            for (String key : unknown) {
+                UrlSettings.checkIsForeign(key);
+            }
         }
     }
 

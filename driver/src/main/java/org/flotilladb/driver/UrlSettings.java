@@ -9,11 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
@@ -28,10 +27,7 @@ final class UrlSettings {
     private static final String PROPERTY_PREFIX = "flotilla.";
     private static final String ENVIRONMENT_PREFIX = "FLOTILLA_";
 
-    private static final int MAX_CHECKED = 1000;
-
-    /** The unknown properties that were compared with the settings. A pool passes them for each connection. */
-    private static final Set<String> CHECKED = ConcurrentHashMap.newKeySet();
+    private static final Pattern SEPARATORS = Pattern.compile("[ ._-]");
 
     private static final Map<String, UrlSetting> BY_KEY =
             Stream.of(UrlSetting.values()).collect(Collectors.toMap(UrlSetting::key, setting -> setting));
@@ -73,21 +69,32 @@ final class UrlSettings {
         return unsupported("There is no setting " + upper + "; " + help);
     }
 
-    /** Returns a warning for an unknown property that is probably meant for Flotilla, once for each name. */
-    static Optional<String> firstWarning(String property) {
-        if (CHECKED.size() >= MAX_CHECKED || !CHECKED.add(property)) {
-            return Optional.empty();
+    /**
+     * Refuses an unknown property that is probably meant for Flotilla. Pools keep the properties of the driver that they had before, but
+     * those, such as useSSL and loginTimeout, are not this close to a setting.
+     */
+    static void checkIsForeign(String property) throws SQLException {
+        String letters = letters(property).replaceFirst("^FLOTILLA", "");
+        // A name such as backupLocation asks for backups, too.
+        Optional<String> meant = nearest(letters, letters.length() / 5)
+                .or(() -> Optional.of(UrlSetting.BACKUPS.key()).filter(key -> letters.startsWith("BACKUP")))
+                .or(() -> Optional.of(UrlSetting.RESTORE_FROM.key()).filter(key -> letters.startsWith("RESTORE")));
+        if (meant.isPresent()) {
+            throw unsupported("The connection property " + property + " is no setting; did you mean " + meant.get()
+                    + "? Correct or remove it.");
         }
-        // The properties of other drivers, such as useSSL and loginTimeout, are not this close.
-        return nearest(normalKey(property), property.length() / 5)
-                .map(nearest -> "Ignoring the connection property " + property + ": did you mean " + nearest + "?");
+    }
+
+    private static String letters(String key) {
+        return SEPARATORS.matcher(normalKey(key)).replaceAll("");
     }
 
     private static Optional<String> nearest(String key, int maxDistance) {
+        String letters = letters(key);
         return Stream.of(UrlSetting.values())
                 .map(UrlSetting::key)
-                .min(Comparator.comparingInt(known -> distance(key, known)))
-                .filter(known -> distance(key, known) <= Math.max(1, maxDistance));
+                .min(Comparator.comparingInt(known -> distance(letters, letters(known))))
+                .filter(known -> distance(letters, letters(known)) <= Math.max(1, maxDistance));
     }
 
     /** Checks that this form of URL supports each setting. */
@@ -110,16 +117,23 @@ final class UrlSettings {
         Map<UrlSetting, String> given = new EnumMap<>(UrlSetting.class);
         given.putAll(settings);
         for (UrlSetting setting : UrlSetting.values()) {
-            if (!setting.scope().isFromProcess() || !leavesOut(given, setting)) {
+            boolean isOfBackups = setting.scope() == Scope.RESTORE;
+            if (!(setting.scope().isFromProcess() || isOfBackups) || !leavesOut(given, setting)) {
                 continue;
             }
-            String value = properties.apply(PROPERTY_PREFIX + setting.key().toLowerCase(Locale.ROOT));
+            String name = PROPERTY_PREFIX + setting.key().toLowerCase(Locale.ROOT);
+            String value = properties.apply(name);
             if (value == null) {
-                value = environment.apply(ENVIRONMENT_PREFIX + setting.key());
+                name = ENVIRONMENT_PREFIX + setting.key();
+                value = environment.apply(name);
             }
-            if (value != null && !value.isBlank()) {
-                settings.put(setting, setting.checked(value));
+            if (value == null || value.isBlank()) {
+                continue;
+            } else if (isOfBackups) {
+                throw error(name + " has no effect, because each database has its own backups: remove it, and add "
+                        + setting.key() + " to the URL.");
             }
+            settings.put(setting, setting.checked(value));
         }
     }
 
@@ -133,23 +147,23 @@ final class UrlSettings {
                 : !given.containsKey(setting);
     }
 
-    /** Returns the Levenshtein distance of two strings. */
+    /** Returns the Levenshtein distance of two strings, in which two swapped neighbors count as one change. */
     private static int distance(String a, String b) {
-        int[] row = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int above = row[j];
-                int cost = a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1;
-                row[j] = Math.min(Math.min(row[j] + 1, row[j - 1] + 1), diagonal + cost);
-                diagonal = above;
+        int[][] costs = new int[a.length() + 1][b.length() + 1];
+        for (int i = 0; i <= a.length(); i++) {
+            for (int j = 0; j <= b.length(); j++) {
+                if (i == 0 || j == 0) {
+                    costs[i][j] = i + j;
+                    continue;
+                }
+                int replaced = costs[i - 1][j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                costs[i][j] = Math.min(replaced, Math.min(costs[i - 1][j], costs[i][j - 1]) + 1);
+                if (i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1)) {
+                    costs[i][j] = Math.min(costs[i][j], costs[i - 2][j - 2] + 1);
+                }
             }
         }
-        return row[b.length()];
+        return costs[a.length()][b.length()];
     }
 
     /** Returns the settings of a scope for the SQL layer, by their keys in H2. */

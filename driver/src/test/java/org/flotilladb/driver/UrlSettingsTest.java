@@ -17,11 +17,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -207,21 +207,62 @@ class UrlSettingsTest {
     }
 
     @Test
-    void propertiesOfOtherDriversAreIgnoredAndMisspelledOnesReportedOnce() throws SQLException {
+    void propertiesOfOtherDriversAreIgnored() throws SQLException {
         Properties properties = new Properties();
-        for (String key :
-                List.of("cachePrepStmts", "ApplicationName", "useSSL", "ssl", "loginTimeout", "socketTimeout", "url")) {
-            assertEquals(Optional.empty(), UrlSettings.firstWarning(key));
+        for (String key : List.of(
+                "cachePrepStmts",
+                "ApplicationName",
+                "useSSL",
+                "ssl",
+                "loginTimeout",
+                "socketTimeout",
+                "url",
+                "username",
+                "serverTimezone",
+                "currentSchema",
+                "autoReconnect",
+                "connectTimeout",
+                "databaseName",
+                "pool_size")) {
             properties.setProperty(key, "true");
         }
         assertEquals(Map.of(), JdbcUrl.parse("jdbc:flotilla:mem:x", properties).settings());
-        assertEquals(
-                Optional.of("Ignoring the connection property lockTimeout: did you mean LOCK_TIMEOUT?"),
-                UrlSettings.firstWarning("lockTimeout"));
-        assertEquals(Optional.empty(), UrlSettings.firstWarning("lockTimeout"));
 
         properties.setProperty("cipher", "AES");
         assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x", properties));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BACKUP, BACKUPS",
+        "bakcups, BACKUPS",
+        "flotilla.backups, BACKUPS",
+        "backupLocation, BACKUPS",
+        "restore-required, RESTORE_REQUIRED",
+        "dbCloseOnExit, DB_CLOSE_ON_EXIT",
+        "lockTimeout, LOCK_TIMEOUT"
+    })
+    void propertyThatIsNearlyASettingIsRefused(String key, String meant) throws SQLException {
+        Properties properties = new Properties();
+        properties.setProperty(key, "1");
+        SQLException e = assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:file:x", properties));
+        assertTrue(e.getMessage().contains(key + " is no setting; did you mean " + meant + "?"), e.getMessage());
+        assertEquals(
+                "x",
+                JdbcUrl.parse("jdbc:flotilla:file:x;IGNORE_UNKNOWN_SETTINGS=TRUE", properties)
+                        .name());
+    }
+
+    @Test
+    void backupsAreNotIgnoredAsAPathOrInTheEnvironment() throws SQLException {
+        Properties properties = new Properties();
+        properties.put("BACKUPS", Path.of("place"));
+        assertEquals("place", JdbcUrl.parse("jdbc:flotilla:file:x", properties).text(UrlSetting.BACKUPS));
+
+        Map<String, String> environment = Map.of("FLOTILLA_BACKUPS", "place");
+        SQLException e = assertThrows(
+                SQLException.class, () -> UrlSettings.addFromProcess(new HashMap<>(), name -> null, environment::get));
+        assertTrue(e.getMessage().contains("add BACKUPS to the URL"), e.getMessage());
     }
 
     @ParameterizedTest
