@@ -55,7 +55,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The loss of all disks would cost {{ $value | humanizeDuration }} of commits: see FLOTILLA_BACKUP_STATUS()."
+          summary: "The loss of all disks would cost {{ if gt $value 1e15 }}everything{{ else }}{{ $value | humanizeDuration }} of commits{{ end }}: see FLOTILLA_BACKUP_STATUS()."
       - alert: FlotillaSubscriptionIsBehind
         expr: max by (job) (flotilla_subscription_lag_seconds) > 600
         for: 5m

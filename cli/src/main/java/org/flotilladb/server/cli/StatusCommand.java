@@ -27,7 +27,7 @@ final class StatusCommand implements Callable<Integer> {
     private static final String NODES = "SELECT * FROM FLOTILLA_STATUS()";
     private static final String BACKUPS = """
              UNION ALL SELECT 'database ' || B.DATABASE_NAME, N.NAME, CASE N.POSITION WHEN 1 THEN B.SCHEDULE
-                WHEN 2 THEN CAST(B.AGE_SECONDS AS VARCHAR) WHEN 3 THEN CAST(B.UNSAVED_SECONDS AS VARCHAR)
+                WHEN 2 THEN CAST(B.AGE_SECONDS AS VARCHAR) WHEN 3 THEN COALESCE(CAST(B.UNSAVED_SECONDS AS VARCHAR), 'everything')
                 ELSE B.STATE || ' ' || B.MESSAGE END
             FROM FLOTILLA_BACKUP_STATUS() B,
                 (VALUES (1, 'backup_schedule'), (2, 'backup_age_seconds'), (3, 'backup_unsaved_seconds'),

@@ -226,7 +226,10 @@ class LogOfChangesTest {
         String between = run("CALL CURRENT_TIMESTAMP");
         // Only the log keeps the first version of this row.
         run("CALL FLOTILLA_COMPACT(); DELETE FROM t WHERE id = 2; CALL FLOTILLA_COMPACT()");
-        awaitStatus("UNSAVED_SECONDS >= 2");
+        awaitStatus("UNSAVED_SECONDS IS NULL");
+        assertContains(
+                "backup_unsaved_seconds\teverything",
+                CapturedMain.run("status", url("first")).out());
         Files.move(away, backups);
         shop.close();
 
@@ -302,21 +305,43 @@ class LogOfChangesTest {
     }
 
     @Test
-    void intervalHasALimitAndAScheduleWithoutOneEndsTheLog() throws SQLException {
+    void intervalHasALimitAndAScheduleWithoutOneKeepsTheLog() throws SQLException {
         String call = "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1d', 2";
         assertContains(
                 "from 1s to 30s",
                 assertThrows(SQLException.class, () -> run(call + ", '1min')")).getMessage());
-        run(call + ")");
+        run(call + "1)");
         awaitStatus("STATE = 'DONE'");
         run("INSERT INTO t VALUES 2");
         replaceBy(url("second") + ";RESTORE_FROM=" + backups);
-        assertEquals("1", run(IDS));
+        assertEquals("1,2", run(IDS));
+    }
+
+    @Test
+    void stepsOfARestoreLeadToADatabaseThatStartsUnderBothNames() throws Exception {
+        String setting = ";BACKUPS=" + backups;
+        String good = run("CALL FLOTILLA_POSITION()");
+        run("DELETE FROM t");
+        shop.close();
+        String earlier = "jdbc:flotilla:file:" + folder.resolve("before the mistake");
+        String takeOver = "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')";
+        assertContains(
+                takeOver + " in this one, and open this one with BACKUPS=" + backups, restore(earlier, "--at", good));
+        replaceBy(earlier);
+        assertContains("open it with BACKUPS=" + backups, run(takeOver));
+        replaceBy(earlier + setting);
+        run("INSERT INTO t VALUES 2");
+
+        replaceBy("jdbc:flotilla:file:" + folder.resolve("second/before the mistake") + setting);
+        run("INSERT INTO t VALUES 3");
+        replaceBy(url("third") + setting);
+        assertEquals("1,2,3", run(IDS));
+        awaitStatus("STATE = 'DONE'");
     }
 
     @Test
     void oneSettingKeepsTheDataAndTheSettingsWhileCopiesComeAndGo() throws Exception {
-        backups = folder.resolve("shop.example");
+        backups = Files.createDirectory(folder.resolve("shop.example"));
         String setting = ";BACKUPS=" + backups;
         replaceBy(url("second"));
         // A later connection may bring the setting.

@@ -80,8 +80,8 @@ class ScheduledBackupsTest {
 
     @Test
     @Tag("heavy")
-    void directoryReturnsFromAnEncryptedScheduledBackup() throws SQLException {
-        String backups = folder.resolve("backups").toString();
+    void directoryReturnsFromAnEncryptedScheduledBackup() throws Exception {
+        String backups = Files.createDirectory(folder.resolve("backups")).toString();
         String url = "jdbc:flotilla:file:" + folder.resolve("old/shop") + ";RESTORE_FROM=" + backups;
         System.setProperty(PASSPHRASE, "open sesame");
         try (Connection connection = DriverManager.getConnection(url)) {
@@ -145,7 +145,8 @@ class ScheduledBackupsTest {
     void encryptedScheduleWritesNoPlainFileToANewPlace() throws Exception {
         String url = "jdbc:flotilla:file:" + folder.resolve("shop") + ";BACKUPS=";
         System.setProperty(PASSPHRASE, "open sesame");
-        try (Connection connection = DriverManager.getConnection(url + folder.resolve("backups"))) {
+        try (Connection connection =
+                DriverManager.getConnection(url + Files.createDirectory(folder.resolve("backups")))) {
             value(connection, "CREATE TABLE t AS SELECT 7 id");
         }
         System.clearProperty(PASSPHRASE);
@@ -159,7 +160,7 @@ class ScheduledBackupsTest {
     @Test
     @Tag("heavy")
     void renamedDirectoryIsRestoredUnderItsNewName() throws Exception {
-        String url = "jdbc:flotilla:file:%s;BACKUPS=" + folder.resolve("backups");
+        String url = "jdbc:flotilla:file:%s;BACKUPS=" + Files.createDirectory(folder.resolve("backups"));
         try (Connection connection = DriverManager.getConnection(url.formatted(folder.resolve("shop")))) {
             value(connection, "CREATE TABLE t AS SELECT 1 id");
         }
@@ -265,7 +266,8 @@ class ScheduledBackupsTest {
         for (String address : addresses) {
             FlotillaDataSource instance = new FlotillaDataSource();
             instance.setUrl("jdbc:flotilla:node:" + folder.resolve(generation + instances.size()) + ";LISTEN=" + address
-                    + ";PEERS=" + String.join(",", addresses) + ";RESTORE_FROM=" + folder.resolve("backups")
+                    + ";PEERS=" + String.join(",", addresses) + ";RESTORE_FROM="
+                    + Files.createDirectories(folder.resolve("backups"))
                     + settings);
             instances.add(instance);
             starts.add(instance::getConnection);

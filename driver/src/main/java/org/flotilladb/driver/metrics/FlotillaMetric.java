@@ -56,7 +56,7 @@ public record FlotillaMetric(
         }
 
         public double toBase(long value) {
-            return value == ABSENT ? Double.NaN : value / perBase;
+            return value == ABSENT ? Double.NaN : value == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : value / perBase;
         }
     }
 
@@ -211,7 +211,7 @@ public record FlotillaMetric(
                             SURVEY,
                             "backup.log.lag",
                             MS,
-                            "Longest time whose commits the log of a backup schedule has not stored")
+                            "Longest time whose commits the log of a backup schedule has not stored. Infinite if a total loss would cost everything")
                     .of("backup_log_lag_ms"),
             gauge(
                             SURVEY,

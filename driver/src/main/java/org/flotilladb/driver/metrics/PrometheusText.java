@@ -52,6 +52,8 @@ public final class PrometheusText {
     }
 
     private static String number(double value) {
-        return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
+        return Double.isInfinite(value)
+                ? "+Inf"
+                : BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
     }
 }

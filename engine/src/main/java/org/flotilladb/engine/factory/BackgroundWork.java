@@ -14,7 +14,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
  * The jobs and scheduled backups of all databases in a key space.
  *
  * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
- * @param backupLogLagMs the longest time whose commits a schedule with a log has not stored; -1 without one
+ * @param backupLogLagMs the longest time whose commits a schedule with a log has not stored; -1 without one, and {@code Long.MAX_VALUE} if a total loss would cost everything
  * @param failedSchedules the databases whose backups have the state FAILED
  * @param failedStatements the scheduled statements whose last run has failed
  * @param subscriptionLagMs how far the slowest subscription is behind; -1 without one
@@ -44,7 +44,7 @@ public record BackgroundWork(
                             .max()
                             .orElse(-1),
                     schedules.stream()
-                            .filter(ScheduleStatus::hasLog)
+                            .filter(status -> status.hasLog() || !status.isRestorable())
                             .mapToLong(ScheduleStatus::unsavedMs)
                             .max()
                             .orElse(-1),

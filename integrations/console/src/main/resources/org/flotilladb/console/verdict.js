@@ -44,7 +44,7 @@ function* workFindings({ instances = [], sessions = [], idleHolders = [], backup
       'Find the session that holds the lock, and end it if it is stuck.', 'sessions');
   }
   for (const backup of backups.filter(each => each.STATE === 'FAILED')) {
-    yield warning(`The backups of ${backup.DATABASE_NAME} have failed.`, `A start without data would not restore its recent commits: ${backup.MESSAGE}`, 'jobs');
+    yield warning(`The backups of ${backup.DATABASE_NAME} have failed.`, backup.UNSAVED_SECONDS == null ? backup.MESSAGE : `A total loss would cost the last ${duration(1000 * backup.UNSAVED_SECONDS)}. ${backup.MESSAGE}`, 'jobs');
   }
   for (const schedule of schedules.filter(each => each.LAST_STATE === 'FAILED')) {
     yield warning(`The last run of the schedule '${schedule.SCHEDULE_NAME}' has failed.`, `Remove the cause before the next run: ${schedule.LAST_ERROR}`, 'jobs');

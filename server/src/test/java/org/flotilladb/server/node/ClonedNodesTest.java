@@ -158,6 +158,7 @@ class ClonedNodesTest {
     }
 
     private void startProduction() throws Exception {
+        Files.createDirectories(folder.resolve("place"));
         assertEquals(
                 List.of(),
                 startTogether(each().map(i -> with(RestoreSource.Mode.HOME, discovering("n" + i, three.get(i), three)))

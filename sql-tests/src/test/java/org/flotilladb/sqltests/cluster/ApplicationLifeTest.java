@@ -3,6 +3,7 @@ package org.flotilladb.sqltests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,7 +17,7 @@ class ApplicationLifeTest extends BankDeployment {
     void bankKeepsItsCommitsThroughMigrationRolloutScalingToZeroAndKill() throws Exception {
         assumeTrue(
                 OS.LINUX.isCurrentOs(), "each instance needs a loopback address of its own, which only Linux provides");
-        settings = ";BACKUPS=" + folder.resolve("backups");
+        settings = ";BACKUPS=" + Files.createDirectory(folder.resolve("backups"));
         foundBank();
         // On a busy machine, the cluster would otherwise remove a slow instance as silent.
         running.get(0).ask("CALL FLOTILLA_SET_PLACEMENT('silent_after_ms', '600000')");

@@ -44,7 +44,9 @@ class StoppedClusterBackupsTest {
         return ClusterProcesses.start(
                 folder.resolve(generation),
                 count,
-                List.of("--backups", folder.resolve("place").toString()));
+                List.of(
+                        "--backups",
+                        Files.createDirectories(folder.resolve("place")).toString()));
     }
 
     /** Waits for the restore of the database. */
@@ -152,7 +154,7 @@ class StoppedClusterBackupsTest {
 
     private JavaProcess startApplication(String name, String settings) throws Exception {
         String url = "jdbc:flotilla:node:" + folder.resolve(name) + ";EPHEMERAL=TRUE;RESTORE_FROM="
-                + folder.resolve("place") + settings;
+                + Files.createDirectories(folder.resolve("place")) + settings;
         JavaProcess process = JavaProcess.start(folder, Draining.class.getName(), List.of(url));
         process.awaitOutput("open"::equals, TIMEOUT_MS);
         return process;

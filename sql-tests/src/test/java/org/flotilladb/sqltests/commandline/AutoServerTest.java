@@ -48,8 +48,8 @@ class AutoServerTest {
         return DriverManager.getConnection(url(), "ann", "secret");
     }
 
-    private String urlWithBackups(String place) {
-        return url() + ";BACKUPS=" + folder.resolve(place);
+    private String urlWithBackups(String place) throws IOException {
+        return url() + ";BACKUPS=" + Files.createDirectories(folder.resolve(place));
     }
 
     private JavaProcess start(String... arguments) throws IOException {

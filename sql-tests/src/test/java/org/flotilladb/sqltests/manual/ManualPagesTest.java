@@ -57,6 +57,7 @@ class ManualPagesTest {
     @Test
     void backupsRepairAWrongStatementAndTheLossOfAllDisks() throws Exception {
         ManualPage page = new ManualPage("backup.md");
+        terminal.run(page.next("Backup and restore"));
         JavaProcess server = terminal.startServer(page.next("Backup and restore"));
         terminal.repeatUntilItShows(READY);
         execute(ORDERS);

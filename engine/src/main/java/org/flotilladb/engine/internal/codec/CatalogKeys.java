@@ -212,6 +212,11 @@ public final class CatalogKeys {
         return meta(database, 'f').toBytes();
     }
 
+    /** The key of the name that a restored directory has had in its backups. */
+    public static byte[] originalName(long database) {
+        return meta(database, 'm').toBytes();
+    }
+
     /** The key that keeps a copy from running the scheduled statements of its original. */
     public static byte[] schedulesPaused(long database) {
         return meta(database, 'h').toBytes();

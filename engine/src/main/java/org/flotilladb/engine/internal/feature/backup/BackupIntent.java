@@ -25,6 +25,11 @@ record BackupIntent(String location, Mode mode, String directoryName, boolean is
         return new BackupIntent(place, wanted, directoryName, isEncrypted, scheduledMs);
     }
 
+    /** BACKUPS and --backups promise continuous backups. */
+    boolean asksForLog() {
+        return mode == Mode.HOME && !location.isEmpty();
+    }
+
     BackupIntent withoutSetting() {
         return naming("", Mode.EITHER);
     }

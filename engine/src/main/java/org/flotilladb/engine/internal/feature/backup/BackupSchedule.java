@@ -35,6 +35,15 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
         return new BackupSchedule(place.toString(), intervalSeconds, keep, sinceMs, logSeconds);
     }
 
+    /** With the log of the setting BACKUPS, unless it has one. */
+    BackupSchedule continuous() {
+        return orLogEvery(DEFAULT_LOG_SECONDS);
+    }
+
+    BackupSchedule orLogEvery(long seconds) {
+        return hasLog() ? this : new BackupSchedule(directory, intervalSeconds, keep, sinceMs, seconds);
+    }
+
     /** A run that writes nothing for this time has missed two of its files, and counts as ended. */
     long patienceMs() {
         return hasLog() ? 2500 * Math.max(4, logSeconds) : 0;
@@ -98,6 +107,14 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** Whether the log of another schedule, which may be null, goes on under this one. */
     boolean continuesLogOf(BackupSchedule before) {
         return hasLog() && before != null && before.directory.equals(directory) && before.sinceMs == sinceMs;
+    }
+
+    /** Whether the files of another schedule, which may be null, cover all that this one promises. */
+    boolean adjusts(BackupSchedule before) {
+        return before != null
+                && before.directory.equals(directory)
+                && before.sinceMs == sinceMs
+                && before.hasLog() == hasLog();
     }
 
     /** Paths that differ may lead to the same directory. */

@@ -81,10 +81,26 @@ record BackupSource(
         });
     }
 
-    /** The name that a start without data would give the database. The files have it, so that this start recognizes them. */
-    String startName() {
-        String directory = transactions.keySpace().directory().isEmpty() ? "" : intent().directoryName();
+    /** Whether this is a {@code file:} database, which is named after its directory. */
+    boolean isDirectory() {
+        return !transactions.keySpace().directory().isEmpty();
+    }
+
+    /** The name that a start without data would give the database. */
+    String ownName() {
+        String directory = isDirectory() ? intent().directoryName() : "";
         return directory.isEmpty() ? name : directory;
+    }
+
+    /** The name in the files, by which a start without data recognizes them. */
+    String startName() {
+        OriginalName original = isDirectory() ? originalName() : null;
+        return original != null && original.isInherited() ? original.name() : ownName();
+    }
+
+    /** Null if there is none. */
+    OriginalName originalName() {
+        return transactions.read(reader -> OriginalName.find(reader, id));
     }
 
     /** Throws if this process would write plain files for a schedule that was encrypted. */

@@ -22,6 +22,7 @@ import org.flotilladb.engine.internal.feature.backup.file.HistoryRule;
 import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.Lease;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -181,6 +182,7 @@ public final class FirstRestore implements BackupListener {
                         e, "To start from an earlier state: ./flotilla restore " + location + " --choose TIME");
             }
         }
+        requireExisting(location.place(), target.database());
         if (!BackupDirectory.isUnused(location.place())) {
             throw notCreated(
                     location + " has no complete backup with a number, but is not empty ("
@@ -192,6 +194,15 @@ public final class FirstRestore implements BackupListener {
                     + ". Check the location and its volume. For a new database, start without RESTORE_REQUIRED.");
         }
         return null;
+    }
+
+    /** Only an empty place shows that there is nothing to restore. */
+    static void requireExisting(BackupPlace place, String database) {
+        if (place.isMissing()) {
+            throw BackupErrors.refused(
+                    "The database " + database + " has no data, and its backup location " + place
+                            + " does not exist. Mount its volume, or correct the path. For a new database, create that directory.");
+        }
     }
 
     /** Returns the state that a start restores from a place with backups, or throws its refusal. The schedule checks its place with this. */

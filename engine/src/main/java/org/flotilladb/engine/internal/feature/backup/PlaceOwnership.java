@@ -110,6 +110,9 @@ final class PlaceOwnership {
             history.add(mark, source.name());
         }
         if (admission.takesOver()) {
+            if (!isFrozen && history.backups().newest() != null) {
+                OriginalName.inherit(source, history.backups().newest().header().database());
+            }
             history.add(source.mark(Kind.CHOSEN, own.id()), source.name());
             LOG.info("Took over the backups in {} for the database {}", history.place(), source.name());
         }

@@ -18,13 +18,16 @@ final class RestoredValues {
     private static final PortableKeys PORTABLE = new PortableKeys(1);
     private static final byte[] JOBS = PORTABLE.toPortable(CatalogKeys.jobs(1));
     private static final byte[] SCHEDULE = PORTABLE.toPortable(CatalogKeys.backupSchedule(1));
+    private static final byte[] ORIGINAL_NAME = PORTABLE.toPortable(CatalogKeys.originalName(1));
 
     private final List<JobRecord> unfinished = new ArrayList<>();
     private BackupSchedule schedule;
+    private OriginalName originalName;
 
     /** @param key portable */
     void add(byte[] key, byte[] value) {
         schedule = Arrays.equals(key, SCHEDULE) ? BackupSchedule.of(value) : schedule;
+        originalName = Arrays.equals(key, ORIGINAL_NAME) ? OriginalName.of(value) : originalName;
         JobRecord job = KeyBytes.startsWith(key, JOBS) ? JobRecord.of(value) : null;
         if (job != null && !job.hasEnded()) {
             unfinished.add(job);
@@ -34,6 +37,11 @@ final class RestoredValues {
     /** That of the original, or null. */
     BackupSchedule schedule() {
         return schedule;
+    }
+
+    /** Whether the state is that of a directory with this name, although its files have another one. */
+    boolean isOfHeir(String database) {
+        return originalName != null && originalName.heir().equals(database);
     }
 
     /** @param keepsBatches false for an earlier state, whose restore may be meant to undo such a statement */

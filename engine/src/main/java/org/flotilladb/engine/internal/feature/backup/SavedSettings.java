@@ -19,6 +19,7 @@ final class SavedSettings {
     private SavedSettings() {}
 
     static void save(BackupSource source) {
+        OriginalName.followDirectory(source);
         KeySpace keySpace = source.transactions().keySpace();
         RowWriter out = new RowWriter();
         out.number(keySpace.isCluster() ? 0 : 1);

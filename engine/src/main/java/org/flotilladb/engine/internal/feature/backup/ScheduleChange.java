@@ -66,12 +66,12 @@ final class ScheduleChange {
         boolean leaves = before != null
                 && (wanted == null || !wanted.directory().equals(before.directory()))
                 && (state.backupMs() != 0 || state.formerPlace().isEmpty());
-        // A new schedule begins with a backup, which shows whether it works.
-        transaction.put(
-                CatalogKeys.backupScheduleState(id),
-                ScheduleState.NEW
-                        .tidied("", leaves ? before.directory() : state.formerPlace())
-                        .toBytes());
+        // A new schedule begins with a backup, which shows whether it works. One that only changes its numbers must
+        // still notice that its place has vanished.
+        ScheduleState next = wanted != null && wanted.adjusts(before)
+                ? state.retryingNow()
+                : ScheduleState.NEW.tidied("", leaves ? before.directory() : state.formerPlace());
+        transaction.put(CatalogKeys.backupScheduleState(id), next.toBytes());
         BackupIntent.change(transaction, id, intent -> intent.scheduledAt(nowMs));
         if (stored == null) {
             transaction.delete(key);

@@ -26,7 +26,7 @@ public final class ScheduleFunctions {
 
     private ScheduleFunctions() {}
 
-    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1h', 24)}. The same call again changes nothing. */
+    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1h', 24)} keeps the log that the database has. The same call again changes nothing. */
     public static String schedule(Connection connection, String directory, String interval, Integer keep)
             throws SQLException {
         return schedule(connection, directory, interval, keep, null);
@@ -54,10 +54,17 @@ public final class ScheduleFunctions {
             AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
             return null;
         });
-        BackupSchedule before = BackupSource.of(database).schedule();
-        ScheduleChange.store(BackupSource.of(database), schedule::after);
+        BackupSource source = BackupSource.of(database);
+        BackupSchedule before = source.schedule();
+        boolean isContinuous = source.intent().asksForLog();
+        BackupSchedule[] stored = {schedule};
+        ScheduleChange.store(source, now -> {
+            BackupSchedule next = schedule.orLogEvery(now == null ? 0 : now.logSeconds());
+            stored[0] = (isContinuous ? next.continuous() : next).after(now);
+            return stored[0];
+        });
         boolean moves = before != null && !before.directory().equals(schedule.directory());
-        return "The database " + database.name() + " is backed up " + schedule.describe() + "."
+        return "The database " + database.name() + " is backed up " + stored[0].describe() + "."
                 + (moves ? " Change BACKUPS or RESTORE_FROM, too, if it names " + before.directory() + "." : "");
     }
 
@@ -82,8 +89,12 @@ public final class ScheduleFunctions {
                 before -> before != null && before.directory().equals(place.toString())
                         ? before.since(Math.max(System.currentTimeMillis(), before.sinceMs() + 1))
                         : before);
+        BackupSchedule schedule = BackupSource.of(database).schedule();
         return "The database " + database.name() + " takes over " + place
-                + " with its next backup there. The earlier backups remain.";
+                + " with its next backup there. The earlier backups remain."
+                + (schedule != null && schedule.writesTo(place.toString())
+                        ? ""
+                        : " It has no schedule for that location yet: open it with BACKUPS=" + place + ".");
     }
 
     private static FlotillaDatabase administered(Connection connection) throws SQLException {
@@ -138,6 +149,6 @@ public final class ScheduleFunctions {
                 status.hasFailed() ? "FAILED" : status.hasBackup() ? "DONE" : "NONE",
                 status.hasBackup() ? status.ageMs() / 1000 : null,
                 status.message(),
-                status.hasBackup() ? status.unsavedMs() / 1000 : null);
+                status.isRestorable() ? status.unsavedMs() / 1000 : null);
     }
 }

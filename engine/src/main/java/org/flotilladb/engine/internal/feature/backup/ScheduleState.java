@@ -15,6 +15,7 @@ import org.flotilladb.engine.internal.codec.RowWriter;
  * @param sizeBytes of the last backup; 0 if it is unknown
  * @param warning about old files or the former place, or an empty text
  * @param formerPlace of the schedule, until it has a mark that names the new one; or an empty text
+ * @param isLost whether a check has missed files that a restore needs, and no backup has followed
  */
 record ScheduleState(
         long job,
@@ -24,8 +25,9 @@ record ScheduleState(
         String problem,
         long sizeBytes,
         String warning,
-        String formerPlace) {
-    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "", 0, "", "");
+        String formerPlace,
+        boolean isLost) {
+    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "", 0, "", "", false);
 
     private static final int FORMAT = 1;
     static final long MAX_RETRY_MS = 300_000;
@@ -39,7 +41,7 @@ record ScheduleState(
     }
 
     ScheduleState begun(long nextJob) {
-        return new ScheduleState(nextJob, backupMs, failedMs, result, problem, sizeBytes, warning, formerPlace);
+        return new ScheduleState(nextJob, backupMs, failedMs, result, problem, sizeBytes, warning, formerPlace, isLost);
     }
 
     ScheduleState succeeded(BackupInfo info) {
@@ -51,20 +53,30 @@ record ScheduleState(
                 "",
                 info.sizeBytes(),
                 warning,
-                formerPlace);
+                formerPlace,
+                false);
     }
 
     ScheduleState failed(long nowMs, String message) {
-        return new ScheduleState(job, backupMs, nowMs, message, "", sizeBytes, warning, formerPlace);
+        return new ScheduleState(job, backupMs, nowMs, message, "", sizeBytes, warning, formerPlace, isLost);
+    }
+
+    ScheduleState lost() {
+        return new ScheduleState(job, backupMs, failedMs, result, problem, sizeBytes, warning, formerPlace, true);
+    }
+
+    /** Ends the pause after a failed attempt. */
+    ScheduleState retryingNow() {
+        return failedMs == 0 ? this : failed(1, result).checked(problem);
     }
 
     ScheduleState checked(String found) {
-        return new ScheduleState(job, backupMs, failedMs, result, found, sizeBytes, warning, formerPlace);
+        return new ScheduleState(job, backupMs, failedMs, result, found, sizeBytes, warning, formerPlace, isLost);
     }
 
     /** Makes a backup due, because a start would not accept the last one. */
     ScheduleState withoutBackup() {
-        return new ScheduleState(job, 0, 0, "", "", sizeBytes, warning, formerPlace);
+        return new ScheduleState(job, 0, 0, "", "", sizeBytes, warning, formerPlace, isLost);
     }
 
     /** Earlier releases have recorded this only in the text. */
@@ -73,7 +85,8 @@ record ScheduleState(
     }
 
     ScheduleState tidied(String nextWarning, String unmarkedPlace) {
-        return new ScheduleState(job, backupMs, failedMs, result, problem, sizeBytes, nextWarning, unmarkedPlace);
+        return new ScheduleState(
+                job, backupMs, failedMs, result, problem, sizeBytes, nextWarning, unmarkedPlace, isLost);
     }
 
     String message() {
@@ -82,6 +95,11 @@ record ScheduleState(
 
     boolean hasFailed() {
         return failedMs != 0 || !problem.isEmpty();
+    }
+
+    /** A backup that has failed leaves the earlier ones as they are. A check that has failed may mean that a start gets none of them. */
+    boolean isRestorable() {
+        return backupMs != 0 && problem.isEmpty() && !isLost;
     }
 
     byte[] toBytes() {
@@ -95,6 +113,7 @@ record ScheduleState(
         out.number(sizeBytes);
         out.text(warning);
         out.text(formerPlace);
+        out.number(isLost ? 1 : 0);
         return out.toBytes();
     }
 
@@ -110,6 +129,7 @@ record ScheduleState(
                         in.position() < stored.length ? in.text() : "",
                         in.position() < stored.length ? in.number() : 0,
                         in.position() < stored.length ? in.text() : "",
-                        in.position() < stored.length ? in.text() : "");
+                        in.position() < stored.length ? in.text() : "",
+                        in.position() < stored.length && in.number() != 0);
     }
 }

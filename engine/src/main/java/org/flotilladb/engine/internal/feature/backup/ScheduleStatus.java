@@ -22,7 +22,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * @param schedule empty without one
  * @param hasError whether an attempt or a check has failed. The writer has logged that
  * @param ageMs since the last backup, or since the start of a schedule without one
- * @param unsavedMs the loss of all disks would cost the commits of this time
+ * @param unsavedMs the loss of all disks would cost the commits of this time; {@link #EVERYTHING} if no restore would work
  */
 public record ScheduleStatus(
         String schedule,
@@ -33,6 +33,14 @@ public record ScheduleStatus(
         String message,
         long ageMs,
         long unsavedMs) {
+
+    public static final long EVERYTHING = Long.MAX_VALUE;
+
+    private static final String TOTAL_LOSS = "A total loss would cost everything. ";
+
+    public boolean isRestorable() {
+        return unsavedMs != EVERYTHING;
+    }
 
     public boolean hasSchedule() {
         return !schedule.isEmpty();
@@ -50,7 +58,7 @@ public record ScheduleStatus(
             if (schedule != null) {
                 all.put(id, of(reader, id, schedule, nowMs));
             } else if (!lack.isEmpty()) {
-                all.put(id, new ScheduleStatus("", false, false, true, false, lack, 0, 0));
+                all.put(id, new ScheduleStatus("", false, false, true, false, TOTAL_LOSS + lack, 0, EVERYTHING));
             }
         }
         return all;
@@ -74,7 +82,7 @@ public record ScheduleStatus(
                 : "";
     }
 
-    private static boolean hasData(KeyTransaction reader, long database) {
+    static boolean hasData(KeyTransaction reader, long database) {
         byte[] prefix = CatalogKeys.catalogRows(database);
         CatalogSummary catalog = new CatalogSummary();
         for (KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0);
@@ -99,7 +107,9 @@ public record ScheduleStatus(
         String error = state.hasFailed()
                 ? state.message()
                 : log == null || log.error().isEmpty() ? "" : "The changes are not stored. " + log.error();
-        String failure = Stream.of(error, mismatch(intent, schedule), lateness(schedule, log, lateMs))
+        String mismatch = mismatch(intent, schedule);
+        boolean isRestorable = state.isRestorable() && mismatch.isEmpty();
+        String failure = Stream.of(error, mismatch, lateness(schedule, log, lateMs))
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -109,9 +119,12 @@ public record ScheduleStatus(
                 state.backupMs() != 0,
                 state.hasFailed() || !failure.isEmpty(),
                 state.hasFailed() || !error.isEmpty(),
-                ((failure.isEmpty() ? state.message() : failure) + describeMove(reader, database)).strip(),
+                ((isRestorable ? "" : TOTAL_LOSS)
+                                + ((failure.isEmpty() ? state.message() : failure) + describeMove(reader, database))
+                                        .strip())
+                        .strip(),
                 Math.max(0, nowMs - backupMs),
-                Math.max(0, nowMs - savedMs));
+                isRestorable ? Math.max(0, nowMs - savedMs) : EVERYTHING);
     }
 
     private static String mismatch(BackupIntent intent, BackupSchedule schedule) {

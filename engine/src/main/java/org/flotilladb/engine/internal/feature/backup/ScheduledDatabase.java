@@ -236,7 +236,14 @@ final class ScheduledDatabase {
                                     + " database lacks, and a start without data restores that run. If this is an old directory,"
                                     + " close it. If it is the right one: " + RunHistory.takeOverCall(history.place()));
                 }
-                return isBackupDue || state.failedMs() != 0 ? state.checked("") : checkFiles(schedule, history, state);
+                if (isBackupDue || (state.failedMs() != 0 && (state.isLost() || state.backupMs() == 0))) {
+                    return state.checked("");
+                }
+                ScheduleState found = checkFiles(schedule, history, state);
+                // Another finding must not delay the next attempt.
+                return state.failedMs() != 0 && found.isLost()
+                        ? state.checked("").lost()
+                        : found;
             });
         } catch (SQLException | RuntimeException | Error e) {
             return state.checked(e instanceof SQLException ? e.getMessage() : e.toString());
@@ -304,7 +311,9 @@ final class ScheduledDatabase {
             }
         }
         return state.failed(
-                nowMs.getAsLong(), (rivalry + " " + loss + " The next backup follows within five minutes.").strip());
+                        nowMs.getAsLong(),
+                        (rivalry + " " + loss + " The next backup follows within five minutes.").strip())
+                .lost();
     }
 
     /** Reads the headers and trailers of the log in turns, because it has thousands of files. */

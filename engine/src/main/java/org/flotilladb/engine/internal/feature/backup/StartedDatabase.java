@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.feature.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreSource.Mode;
@@ -38,6 +39,7 @@ public final class StartedDatabase {
     /** @param survey may be null */
     static String start(RestoreSource source, RestoreTarget target, BackupClock clock, Succession.Survey survey)
             throws SQLException {
+        BackupErrors.converted(source.location(), () -> checkIsNoSecond(source, target, clock));
         boolean isEmpty = !new FirstRestore(source, target, clock).after(survey).run();
         String warning = BackupErrors.converted(source.location(), () -> {
             long number = new DatabaseDirectory(target.keySpace()).number(target.database());
@@ -50,6 +52,28 @@ public final class StartedDatabase {
                     + BackupPaths.place(source.location()) + ".";
         }
         return logged(warning);
+    }
+
+    /** A directory that a restore has filled has its database under the directory's name. The place must not be restored beside it. */
+    private static Void checkIsNoSecond(RestoreSource source, RestoreTarget target, BackupClock clock)
+            throws IOException, SQLException {
+        Map<Long, String> names = new DatabaseDirectory(target.keySpace()).namesByNumber();
+        if (source.mode() != Mode.HOME || names.containsValue(target.database())) {
+            return null;
+        }
+        BackupPlace place = BackupPaths.place(source.location());
+        for (Map.Entry<Long, String> each : names.entrySet()) {
+            BackupSource other = BackupSource.of(target.keySpace(), each.getKey(), each.getValue(), clock);
+            BackupSchedule schedule = other.schedule();
+            if ((schedule != null && schedule.writesTo(source.location()))
+                    || BackupPaths.isSame(other.ownership(true).identity().granted(), place)) {
+                throw BackupErrors.refused("The database " + target.database() + " is not created, because " + place
+                        + " belongs to the database " + other.name() + " beside it. Start that one, with DATABASE="
+                        + other.name() + " or --backups " + other.name() + "=" + place
+                        + ", or choose another location.");
+            }
+        }
+        return null;
     }
 
     /** Applies the source to a database that exists, whatever its place has. The schedule reports a place of another database. */
@@ -118,13 +142,16 @@ public final class StartedDatabase {
         } else if (followCopySetting(writesThere) && schedule != null) {
             return "The database " + database.name() + " is now a copy: its backups to " + schedule.directory()
                     + " have ended, and its scheduled statements are paused.";
-        } else if (start.mode() == Mode.HOME && !writesThere) {
+        } else if (start.mode() == Mode.HOME && (!writesThere || !schedule.hasLog())) {
             long nowMs = database.nowMs().getAsLong();
             ScheduleChange.store(
                     database,
                     before -> before == null
                             ? BackupSchedule.byDefault(place, nowMs)
-                            : before.at(place).since(nowMs).after(before));
+                            : (writesThere
+                                            ? before
+                                            : before.at(place).since(nowMs).after(before))
+                                    .continuous());
         }
         if (missed != null || schedule == null || start.mode() == Mode.COPY) {
             return missed;
@@ -170,7 +197,7 @@ public final class StartedDatabase {
     /**
      * A client may have created the database before any node knew of its restore.
      *
-     * @return a warning if the database began empty and has taken no backup, although the source has one; otherwise null
+     * @return a warning if the database began empty and has taken no backup, although the source has or may have one; otherwise null
      */
     private String checkNotMissed() throws SQLException {
         DatabaseIdentity identity = database.ownership(true).identity();
@@ -183,6 +210,10 @@ public final class StartedDatabase {
         try {
             return BackupErrors.converted(start.location(), () -> {
                 BackupLocation location = BackupPaths.locate(start.location());
+                if (!location.isFile()
+                        && !database.transactions().read(reader -> ScheduleStatus.hasData(reader, database.id()))) {
+                    FirstRestore.requireExisting(location.place(), database.name());
+                }
                 BackupFile newest = location.isFile()
                         ? BackupFile.read(location.file())
                         : new RunHistory(location.place()).backups().newest();

@@ -100,7 +100,7 @@ final class Succession {
         this.listener = listener;
         long number = new DatabaseDirectory(target.keySpace()).number(target.database());
         this.former = number == 0 ? null : BackupSource.of(target.keySpace(), number, target.database(), clock);
-        this.hasSameName = point.isOf(target.database());
+        this.hasSameName = point.isOf(target.database()) || values.isOfHeir(target.database());
         if (!hasSameName) {
             pointToFolders();
         }
@@ -292,7 +292,13 @@ final class Succession {
                 .scheduledAt(clock.nowMs().getAsLong());
         boolean encrypts = intent.isEncrypted()
                 || (inheritance.countsBackup() && base.info().isEncrypted());
+        OriginalName original = originalName(restored);
         staged.publish(transaction -> {
+            if (original != null) {
+                original.store(transaction, id);
+            } else if (OriginalName.find(transaction, id) != null) {
+                transaction.delete(CatalogKeys.originalName(id));
+            }
             BackupIntent.change(transaction, id, none -> intent.encrypted(encrypts));
             transaction.put(
                     CatalogKeys.identity(id), identity.withRights(claim, "").toBytes());
@@ -315,15 +321,24 @@ final class Succession {
         });
     }
 
+    /** Null if the files of the new database will have its own name. */
+    private OriginalName originalName(BackupSource restored) throws IOException {
+        OriginalName replaced = former == null ? null : former.originalName();
+        if (replaced != null || !restored.isDirectory() || point.isOf(target.database())) {
+            return replaced;
+        }
+        return new OriginalName(point.database(), hasSameName ? target.database() : "");
+    }
+
     private void noteSchedule(Inheritance inheritance) {
         BackupSchedule original = values.schedule();
         if (inheritance.schedule() == ScheduleChoice.NONE && original != null && mode != Mode.COPY) {
             notes.add(
-                    "The restored database is a staging copy, and has no schedule for backups. If it should replace its original, "
+                    "The restored database is a staging copy, and has no schedule for backups. If it should replace its original, stop that, "
                             + (inheritance.mark() == FirstMark.FOLLOWS
                                     ? ""
-                                    : "run " + RunHistory.takeOverCall(point.place()) + " in it, and ")
-                            + "open it with BACKUPS.");
+                                    : "run " + RunHistory.takeOverCall(point.place()) + " in this one, ")
+                            + "and open this one with BACKUPS=" + point.place() + ".");
         } else if (inheritance.schedule() == ScheduleChoice.OF_ORIGINAL && !inheritance.marksNow()) {
             notes.add("The restored database has the schedule of its original, but is not its successor in "
                     + original.directory() + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");

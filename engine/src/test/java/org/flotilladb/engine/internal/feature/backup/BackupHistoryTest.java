@@ -29,15 +29,18 @@ class BackupHistoryTest {
     @TempDir
     private Path folder;
 
-    private void liveInDirectory(long firstSeed, int stories) {
+    private void liveInDirectory(long firstSeed, int stories) throws IOException {
         for (long seed = firstSeed; seed < firstSeed + stories; seed++) {
-            new OperatorStory(seed, folder.resolve("story" + seed).toString(), refuses -> {}).live(3);
+            Path root = folder.resolve("story" + seed);
+            Files.createDirectories(root.resolve("first"));
+            Files.createDirectories(root.resolve("unused"));
+            new OperatorStory(seed, root.toString(), refuses -> {}).live(3);
         }
     }
 
     @Test
     @Tag("heavy")
-    void eachPromisedSecondRestoresToItsState() {
+    void eachPromisedSecondRestoresToItsState() throws IOException {
         liveInDirectory(SEED, STORIES);
     }
 
@@ -140,6 +143,7 @@ class BackupHistoryTest {
     }
 
     private OperatedDatabase running(MemoryCluster disks, String place) throws SQLException {
+        folder.resolve(place).toFile().mkdir();
         OperatedDatabase database = new OperatedDatabase(disks, BackupClock.SYSTEM)
                 .start(folder.resolve(place).toString(), RestoreSource.Mode.HOME);
         database.scheduler.poll();

@@ -414,7 +414,8 @@ class BackupScheduleTest {
 
     @Test
     void onlyAnUnusedPlaceBeginsAnEmptyDatabase() throws Exception {
-        checkNoStart(backups, true, "there is no backup");
+        checkNoStart(backups, false, "does not exist. Mount its volume");
+        checkNoStart(Files.createDirectory(backups), true, "there is no backup");
         checkNoStart(backups.resolve("shop.backup"), false, "does not exist");
         process().poll();
         checkNoStart(backups.getParent(), false, "is not empty (backups)");
@@ -423,6 +424,95 @@ class BackupScheduleTest {
         Files.move(backups.resolve(".flotilla-owner"), backups.resolve("lost+found"));
         assertFalse(restoreIfMissing(backups.toString(), false, newDatabase()));
         check(target.session(), "SHOW TABLES", "");
+    }
+
+    @Test
+    void databaseThatAToolHasCreatedDoesNotHideAMissingPlace() throws Exception {
+        target.session();
+        RestoreSource home = new RestoreSource(backups + "/", RestoreSource.Mode.HOME, false);
+        SQLException e =
+                assertThrows(SQLException.class, () -> StartedDatabase.start(home, newDatabase(), clock(nowNs::get)));
+        assertTrue(e.getMessage().contains("does not exist"), e.getMessage());
+        check(target.session(), STATE, "");
+    }
+
+    @Test
+    void placeIsNotRestoredBesideItsOwner() throws Exception {
+        process().poll();
+        RestoreSource home = new RestoreSource(backups + "/", RestoreSource.Mode.HOME, false);
+        RestoreTarget second = new RestoreTarget(source.cluster.process(), "shop", SqlFixture.USER, "secret", false);
+        SQLException e = assertThrows(SQLException.class, () -> StartedDatabase.start(home, second, clock(nowNs::get)));
+        assertTrue(e.getMessage().contains("--backups main=" + backups), e.getMessage());
+    }
+
+    @Test
+    void changeOfTheRetentionKeepsTheLogAndTheBackups() throws Exception {
+        source.cluster.withHistory(1);
+        run(session, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', 3, '5s')");
+        BackupScheduler process = process();
+        process.poll();
+        schedule(31);
+        check(
+                session,
+                "SELECT STATE, SCHEDULE LIKE '%keeping 31, and its changes every 5 s' FROM FLOTILLA_BACKUP_STATUS()",
+                "DONE,TRUE");
+
+        Files.move(backups, backups.resolveSibling("away"));
+        schedule(32);
+        process.poll();
+        checkFailure(session, "have vanished");
+        assertFalse(Files.exists(backups));
+    }
+
+    @Test
+    void settingBackupsGivesEachScheduleALog() throws Exception {
+        String hasLog =
+                "SELECT SCHEDULE LIKE 'every 3600 s%keeping 3, and its changes every 10 s' FROM FLOTILLA_BACKUP_STATUS()";
+        check(session, hasLog, "FALSE");
+        StartedDatabase.start(
+                new RestoreSource(backups + "/", RestoreSource.Mode.HOME, false),
+                new RestoreTarget(source.cluster.process(), "main", SqlFixture.USER, "secret", false),
+                clock(nowNs::get));
+        check(session, hasLog, "TRUE");
+        run(session, "CALL FLOTILLA_UNSCHEDULE_BACKUP()");
+        schedule(3);
+        check(session, hasLog, "TRUE");
+    }
+
+    private void checkCostsEverything(boolean expected) throws SQLException {
+        check(
+                session,
+                "SELECT UNSAVED_SECONDS IS NULL, MESSAGE LIKE '%would cost everything%' FROM FLOTILLA_BACKUP_STATUS()",
+                expected ? "TRUE,TRUE" : "FALSE,FALSE");
+        assertEquals(expected, BackgroundWork.of(source.cluster.process()).backupLogLagMs() == Long.MAX_VALUE);
+    }
+
+    @Test
+    void totalLossCostsEverythingWhileNoRestoreWouldWork() throws Exception {
+        checkCostsEverything(true);
+        BackupScheduler process = process();
+        process.poll();
+        checkCostsEverything(false);
+        Path away = Files.move(backups, backups.resolveSibling("away"));
+        pollLater(process);
+        checkCostsEverything(true);
+        Files.move(away, backups);
+
+        duringBackup(() -> {
+            throw new IllegalStateException("no room");
+        });
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        checkFailure(session, "no room");
+        checkCostsEverything(false);
+        Files.writeString(Path.of(StoredBackups.list(backups.toString()).get(0)), "FLOTILLA");
+        for (int check = 0; check < 2; check++) {
+            nowMs.addAndGet(10_000);
+            process.poll();
+            checkCostsEverything(true);
+        }
+        pollLater(process);
+        checkCostsEverything(false);
     }
 
     @Test

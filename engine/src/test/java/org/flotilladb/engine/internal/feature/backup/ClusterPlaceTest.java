@@ -41,6 +41,9 @@ class ClusterPlaceTest {
     }
 
     private OperatedDatabase startEmpty(String place) throws SQLException {
+        if (!BackupPaths.isBucket(place)) {
+            folder.resolve(place).toFile().mkdir();
+        }
         return start(new MemoryCluster().withHistory(nowMs), place);
     }
 

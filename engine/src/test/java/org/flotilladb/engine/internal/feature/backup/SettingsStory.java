@@ -23,12 +23,14 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.backup.RestoreSource.Mode;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.memory.MemoryCluster;
 
 /**
  * An operator changes databases, directories and settings, and makes mistakes that add up. After each step, a real start without data
- * checks the promise: unless the status of a database is FAILED, it comes back with all commits that are older than 15 s. Without a mistake,
- * no status may be FAILED.
+ * checks the promise: unless the status of a database is FAILED, it comes back with all commits that are older than 15 s. With that status it
+ * comes back with all but the unsaved commits, unless the status says that a loss would cost everything. Without a mistake, no status may be FAILED.
  */
 final class SettingsStory {
     private static final long PROMISED_MS = 15_000;
@@ -50,8 +52,9 @@ final class SettingsStory {
         ROLLBACK,
         COPY,
         OLD_DIRECTORY,
-        /** Only for a directory, like the next two. */
+        /** Only for a directory, like the next three. */
         RENAME,
+        REPLACE_BY_RESTORE,
         GUEST,
         TOOL_FIRST,
         /** Only for a cluster, like the next one. */
@@ -73,7 +76,7 @@ final class SettingsStory {
 
         boolean suits(Kind kind) {
             return kind == Kind.CLUSTER
-                    ? !Set.of(RENAME, GUEST, TOOL_FIRST).contains(this)
+                    ? !Set.of(RENAME, REPLACE_BY_RESTORE, GUEST, TOOL_FIRST).contains(this)
                     : !Set.of(NEW_DATABASE, DROP, ONLY_MAIN).contains(this);
         }
     }
@@ -159,6 +162,7 @@ final class SettingsStory {
             case COPY -> runCopy();
             case OLD_DIRECTORY -> queryOldDirectory();
             case RENAME -> restart(new Settings(settings.place, Mode.HOME, "store" + ++names, true));
+            case REPLACE_BY_RESTORE -> replaceByRestore();
             case GUEST -> visit(random.nextBoolean() ? settings.asCopy() : settings.at(root.resolve("guest")));
             case TOOL_FIRST -> startBehindTool();
             case NEW_DATABASE ->
@@ -197,8 +201,8 @@ final class SettingsStory {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private Path newPlace() {
-        Path place = root.resolve("place" + ++names);
+    private Path newPlace() throws IOException {
+        Path place = Files.createDirectories(root.resolve("place" + ++names));
         usedPlaces.add(place);
         return place;
     }
@@ -319,6 +323,30 @@ final class SettingsStory {
         assertEquals(before, contents(production.process), "an orderly end stores all commits");
     }
 
+    /** Follows the steps that a restore into another directory prints. Production may return under its former name. */
+    private void replaceByRestore() throws Exception {
+        if (hasMistake) {
+            return;
+        }
+        Settings former = production.settings;
+        String place = former.place.toString();
+        RunHistory history = new RunHistory(BackupPaths.place(place));
+        boolean hasFormerName = history.backups().newest().header().database().equals(former.directory);
+        Settings heir = new Settings(former.place, Mode.HOME, "restored" + ++names, true);
+        end(production);
+        OperatedDatabase restored = open(newDisks(), heir, clock, false);
+        restored.restore(RestorePoint.newest(new RunHistory(BackupPaths.place(place))), false);
+        restored.takeOver(place);
+        production = start(restored.disks, heir);
+        settle();
+        if (random.nextBoolean() && hasFormerName) {
+            Map<String, List<Long>> before = contents(production.process);
+            end(production);
+            production = start(newDisks(), former);
+            assertEquals(before, contents(production.process), "the original's name restores the heir");
+        }
+    }
+
     private void runCopy() throws Exception {
         boolean isClone = hasMistake || random.nextBoolean();
         Site copy = start(isClone ? production.process.disks.copy() : newDisks(), production.settings.asCopy());
@@ -353,7 +381,7 @@ final class SettingsStory {
     }
 
     /** A tool without settings has opened the directory, and runs the schedule. The application is its guest. */
-    private void startBehindTool() throws SQLException {
+    private void startBehindTool() throws IOException, SQLException {
         end(production);
         Settings settings = production.settings;
         if (random.nextInt(3) == 0) {
@@ -438,10 +466,24 @@ final class SettingsStory {
                         () -> each.name + ": " + each.status().message());
             }
             checkRestore(trusted, site.settings, "the status is not FAILED");
+            for (OperatedDatabase each : all) {
+                if (each.hasFailed() && each.status().isRestorable()) {
+                    checkRestore(
+                            List.of(each),
+                            site.settings,
+                            "the status says " + each.status(),
+                            each.status().unsavedMs());
+                }
+            }
         }
     }
 
     private void checkRestore(List<OperatedDatabase> databases, Settings settings, String reason) throws Exception {
+        checkRestore(databases, settings, reason, PROMISED_MS);
+    }
+
+    private void checkRestore(List<OperatedDatabase> databases, Settings settings, String reason, long unsavedMs)
+            throws Exception {
         if (databases.isEmpty()) {
             return;
         }
@@ -462,7 +504,7 @@ final class SettingsStory {
         for (OperatedDatabase each : databases) {
             List<Long> lost = each.content();
             lost.removeAll(restored.getOrDefault(kind == Kind.CLUSTER ? each.name : "", List.of()));
-            lost.removeIf(value -> committedMs.get(value) >= nowMs - PROMISED_MS);
+            lost.removeIf(value -> committedMs.get(value) >= nowMs - unsavedMs);
             assertEquals(List.of(), lost, reason + ", but " + each.name + " has lost commits");
         }
         assertTrue(hasMistake || restored.size() == databases.size(), "a dropped database has returned");

@@ -35,6 +35,11 @@ public interface BackupPlace {
     /** The names of files and of subdirectories, in any order. Empty only if the place certainly has none, or is a missing directory. */
     List<String> list() throws IOException;
 
+    /** A prefix in a bucket always exists, and each request to a missing bucket fails. */
+    default boolean isMissing() {
+        return false;
+    }
+
     /** The part of {@link #list} above a name. */
     default List<String> listAfter(String name) throws IOException {
         return list().stream().filter(each -> each.compareTo(name) > 0).toList();

@@ -92,6 +92,11 @@ public record DirectoryPlace(Path directory, boolean isFolder) implements Backup
     }
 
     @Override
+    public boolean isMissing() {
+        return Files.notExists(directory);
+    }
+
+    @Override
     public long sizeBytes(String name) throws IOException {
         BasicFileAttributes file = Files.readAttributes(directory.resolve(name), BasicFileAttributes.class);
         if (!file.isRegularFile()) {
