@@ -100,7 +100,15 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
             }
             case "run" -> {
                 return login.editor(tab)
-                        .run(field.apply("sql"), field.apply("inTransaction").equals("true"));
+                        .run(
+                                field.apply("sql"),
+                                new EditorState(
+                                        field.apply("session"),
+                                        field.apply("schema"),
+                                        field.apply("inTransaction").equals("true")));
+            }
+            case "editor" -> {
+                return Map.of("isOpen", login.hasSession(tab, field.apply("session")));
             }
             case "cancel" -> login.cancelEditor(tab);
             case "leave" -> login.closeEditor(tab);

@@ -33,7 +33,17 @@ final class ConsoleLogin implements AutoCloseable {
     }
 
     Map<String, Object> describe() {
-        return Map.of("key", key, "database", monitor.database, "user", monitor.user, "isShared", isShared);
+        return Map.of(
+                "key",
+                key,
+                "database",
+                monitor.database,
+                "user",
+                monitor.user,
+                "schema",
+                monitor.schema,
+                "isShared",
+                isShared);
     }
 
     MonitorConnection monitor() {
@@ -53,6 +63,11 @@ final class ConsoleLogin implements AutoCloseable {
             throw new RefusedRequest(429, MAX_EDITORS + " tabs already use the editor: close one of them.");
         }
         return editors.computeIfAbsent(tab, each -> new EditorConnection(source));
+    }
+
+    boolean hasSession(String tab, String session) {
+        EditorConnection editor = editors.get(tab);
+        return editor != null && editor.hasSession(session);
     }
 
     void cancelEditor(String tab) {

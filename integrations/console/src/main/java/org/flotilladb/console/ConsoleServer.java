@@ -39,6 +39,11 @@ public final class ConsoleServer implements AutoCloseable {
         return handler.address(port.port());
     }
 
+    /** For tests, which cannot wait for the idle times. */
+    ConsoleLogins logins() {
+        return logins;
+    }
+
     @Override
     public void close() {
         port.close();

@@ -4,9 +4,14 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.driver.health.ClusterHealth;
@@ -17,6 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class MonitorConnection implements AutoCloseable {
     private static final int MAX_ROWS = 20_000;
     private static final int TIMEOUT_SECONDS = 8;
+
+    /** More than the longest plan. */
+    private static final int MAX_CELL_CHARS = 40_000;
+
+    private static final String STATEMENTS =
+            "SELECT * EXCEPT (PLAN) FROM FLOTILLA.STATEMENTS ORDER BY %s DESC FETCH FIRST 200 ROWS ONLY";
+
+    /** H2 takes these for names in some places, and for keywords in others. */
+    private static final Set<String> CONTEXT_KEYWORDS = Set.of(
+            "BOTH", "GROUPS", "ILIKE", "LEADING", "OVER", "PARTITION", "RANGE", "REGEXP", "ROWS", "TOP", "TRAILING");
 
     private static final Map<String, String> QUERIES = Map.ofEntries(
             Map.entry("instances", "SELECT * FROM FLOTILLA.INSTANCES"),
@@ -42,8 +57,10 @@ final class MonitorConnection implements AutoCloseable {
             Map.entry(
                     "locks",
                     "SELECT * FROM FLOTILLA.LOCKS ORDER BY CARDINALITY(WAITERS) DESC NULLS LAST FETCH FIRST 200 ROWS ONLY"),
-            Map.entry(
-                    "statements", "SELECT * FROM FLOTILLA.STATEMENTS ORDER BY TOTAL_MS DESC FETCH FIRST 200 ROWS ONLY"),
+            Map.entry("statements", STATEMENTS.formatted("TOTAL_MS")),
+            Map.entry("statementsByMean", STATEMENTS.formatted("MEAN_MS")),
+            Map.entry("statementsByLongest", STATEMENTS.formatted("MAX_MS")),
+            Map.entry("plans", "SELECT KIND, USER_NAME, PLAN FROM FLOTILLA.STATEMENTS WHERE STATEMENT = ?"),
             Map.entry("jobs", "SELECT * FROM FLOTILLA.JOBS ORDER BY STARTED DESC FETCH FIRST 200 ROWS ONLY"),
             Map.entry("schedules", "SELECT * FROM FLOTILLA.SCHEDULES"),
             Map.entry("subscriptions", "SELECT * FROM FLOTILLA.SUBSCRIPTIONS"),
@@ -59,6 +76,7 @@ final class MonitorConnection implements AutoCloseable {
 
     final String database;
     final String user;
+    final String schema;
 
     private final LoginConnector source;
     private final Semaphore turn = new Semaphore(1, true);
@@ -76,6 +94,7 @@ final class MonitorConnection implements AutoCloseable {
             health = healthOf(connection);
             database = Objects.requireNonNullElse(connection.getCatalog(), "");
             user = Objects.requireNonNullElse(connection.getMetaData().getUserName(), "");
+            schema = Objects.requireNonNullElse(connection.getSchema(), "");
         } catch (SQLException e) {
             LoginConnector.discard(connection);
             throw e;
@@ -154,9 +173,28 @@ final class MonitorConnection implements AutoCloseable {
                 statement.setString(1, argument);
             }
             try (ResultSet rows = statement.executeQuery()) {
-                return new ResultReader(MAX_ROWS).read(rows);
+                Map<String, Object> result = new ResultReader(MAX_ROWS, MAX_CELL_CHARS).read(rows);
+                return sql.equals(QUERIES.get("columns")) ? withQuotedNames(result, statement) : result;
             }
         }
+    }
+
+    /** Adds the names of a result that SQL must have in quotes. That depends on the keywords, and on the case of the database. */
+    private static Map<String, Object> withQuotedNames(Map<String, Object> result, Statement statement)
+            throws SQLException {
+        Set<String> quoted = new HashSet<>();
+        for (Object row : (List<?>) Objects.requireNonNull(result.get("rows"))) {
+            for (Object value : (List<?>) row) {
+                if (value instanceof String name
+                        && (!statement.isSimpleIdentifier(name)
+                                || CONTEXT_KEYWORDS.contains(name.toUpperCase(Locale.ROOT)))) {
+                    quoted.add(name);
+                }
+            }
+        }
+        Map<String, Object> all = new HashMap<>(result);
+        all.put("quotedNames", quoted);
+        return all;
     }
 
     @Override

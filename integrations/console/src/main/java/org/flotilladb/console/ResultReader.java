@@ -26,11 +26,13 @@ final class ResultReader {
     private static final int CELL_CHARS = 4;
 
     private final int maxRows;
+    private final int maxTextChars;
     private long leftChars = MAX_RESPONSE_CHARS;
     private boolean hasCutValues;
 
-    ResultReader(int maxRows) {
+    ResultReader(int maxRows, int maxTextChars) {
         this.maxRows = maxRows;
+        this.maxTextChars = maxTextChars;
     }
 
     static Map<String, Object> failure(SQLException e) {
@@ -135,7 +137,7 @@ final class ResultReader {
 
     /** The row that exhausts the response is completed with short values, because it may have thousands of columns. */
     private String counted(String value) {
-        String shown = cut(value, leftChars > -MAX_CELL_CHARS * 10L ? MAX_CELL_CHARS : 50);
+        String shown = cut(value, leftChars > -MAX_CELL_CHARS * 10L ? maxTextChars : 50);
         hasCutValues |= !shown.equals(value);
         leftChars -= shown.length();
         return shown;

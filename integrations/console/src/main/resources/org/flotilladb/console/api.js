@@ -43,9 +43,9 @@ function typed(text, column) {
 
 /** Returns the rows of a fixed query as objects. Their keys are in upper case, whatever the case of the database is. */
 export async function query(name, argument = '', database = '') {
-  const { columns, rows, hasMore } = await call('query', { name, argument, database });
+  const { columns, rows, hasMore, quotedNames } = await call('query', { name, argument, database });
   const objects = rows.map(row => Object.fromEntries(columns.map((column, i) => [column.name.toUpperCase(), typed(row[i], column)])));
-  return Object.assign(objects, { hasMore });
+  return Object.assign(objects, { hasMore, quotedNames });
 }
 
 /** Like `query`, but a failure gives no rows and an `error`, so that the rest of a view remains. */

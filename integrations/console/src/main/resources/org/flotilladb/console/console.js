@@ -2,7 +2,7 @@
 import { attempt, call, login, takeToken } from './api.js';
 import { addSample } from './charts.js';
 import { editor } from './editor.js';
-import { button, element, note, show } from './elements.js';
+import { button, element, ignoreRepetitions, note, show, whileDisabled } from './elements.js';
 import { jobs } from './jobs.js';
 import { overview } from './overview.js';
 import { regions } from './regions.js';
@@ -47,6 +47,7 @@ async function checkHealth() {
     return { problem: error.message, nodes: [], missing: {}, isUnknown: true };
   });
   overview.showHealth(health);
+  if (!health.isUnknown) await editor.checkSession();
   show(document.querySelector('#alarm'), health.problem && element('p', health.problem, ' What this page shows may be old.'));
 }
 
@@ -63,6 +64,7 @@ function forgetLogin() {
 
 async function logOut() {
   await call('leave').then(() => call('logout')).catch(() => {});
+  editor.forget();
   sessionStorage.setItem('asksLogin', 'true');
   forgetLogin();
 }
@@ -91,7 +93,8 @@ function askForLogin(site, error) {
   const onsubmit = event => {
     event.preventDefault();
     show(outcome, note('Connecting …'));
-    logIn(site, Object.fromEntries(new FormData(event.target))).catch(refusal => show(outcome, element('p.error', refusal.message)));
+    whileDisabled(event.target.querySelector('button'), () => logIn(site, Object.fromEntries(new FormData(event.target))))
+      .catch(refusal => show(outcome, element('p.error', refusal.message)));
   };
   main.replaceChildren(element('form.card.login', { onsubmit }, element('h2', 'Log in to the database'),
     site.asksDatabase && field('Database', { name: 'database', value: 'main' }),
@@ -101,6 +104,7 @@ function askForLogin(site, error) {
 }
 
 takeToken();
+ignoreRepetitions();
 addEventListener('hashchange', () => takeToken() && location.reload());
 show(main, note('Connecting …'));
 call('site').then(site => {

@@ -53,22 +53,46 @@ export const failure = error => lacksRights(error)
   ? note('Only administrators may see this. Log in as a user with ADMIN.')
   : element('p.error', error.message);
 
-/** A column is `[title, row => content, class]`. On a narrow screen each row becomes a list, labelled by the titles. */
+/** A column is `[title, row => content, class, heading]`. On a narrow screen each row becomes a list, labelled by the titles. */
 export function table(rows, whenEmpty, columns) {
   if (rows.error) return failure(rows.error);
   if (!rows.length) return note(whenEmpty);
   return element('div.scroll', element('table.list',
-    element('thead', element('tr', columns.map(([title, , kind = '']) => element('th.' + kind, title)))),
+    element('thead', element('tr', columns.map(([title, , kind = '', heading = title]) => element('th.' + kind, heading)))),
     element('tbody', rows.map(row => element('tr',
       columns.map(([title, content, kind = '']) => element('td.' + kind, { 'data-title': title }, content(row))))))));
 }
 
-/** Asks in a dialog, which stays as it is while the rows behind it change. A failure of `action` appears in it. */
-export function confirmAction(question, details, label, action) {
-  const outcome = element('div');
-  const act = () => action().then(() => dialog.close(), error => show(outcome, failure(error)));
-  const dialog = element('dialog', { onclose: () => dialog.remove() }, element('h2', question), details, outcome,
-    element('div.actions', button('Back', () => dialog.close()), button(label, act, 'danger.solid')));
+/** A dialog stays as it is while the rows behind it change. */
+export function openDialog(kind, title, content, closeLabel, action) {
+  const dialog = element('dialog.' + kind, { onclose: () => dialog.remove() }, element('h2', title), content,
+    element('div.actions', button(closeLabel, () => dialog.close()), action));
   document.body.append(dialog);
   dialog.showModal();
+  dialog.scrollTop = 0;
+  return dialog;
+}
+
+/** Keeps a button from starting its work again before that has ended. */
+export function whileDisabled(control, work) {
+  control.disabled = true;
+  return work().finally(() => control.disabled = false);
+}
+
+/** Asks in a dialog. A failure of `action` appears in it. */
+export function confirmAction(question, details, label, action) {
+  const outcome = element('div');
+  const act = ({ target }) => whileDisabled(target, action).then(() => dialog.close(), error => show(outcome, failure(error)));
+  const dialog = openDialog('', question, [details, outcome], 'Back', button(label, act, 'danger.solid'));
+}
+
+/** A double click or a key that is held is one request. Its work may end before the second click, or put another button there. */
+export function ignoreRepetitions() {
+  const ignore = event => {
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener('click', event => event.detail > 1 && event.target.closest('button') && ignore(event), true);
+  addEventListener('keydown', event => event.repeat && event.key === 'Enter'
+    && (event.ctrlKey || event.metaKey || event.target.matches('button, input')) && ignore(event), true);
 }

@@ -44,9 +44,11 @@ function grid({ columns }, rows) {
 /** @param among the number of results that share the page */
 export function resultCard(result, among) {
   const title = result.sql && code(result.sql);
-  if (result.error) return element('section.card.result', title, element('p.error', result.error, result.state && ` (SQLState ${result.state})`));
+  if (result.error) {
+    return element('section.card.result', title, element('p.error', result.error, result.state && ` (SQLState ${result.state})`), result.notice && element('p.notice', result.notice));
+  }
   const took = duration(result.durationUs / 1000);
-  if (!result.rows) return element('section.card.result', title, note(`${result.count ? plural(result.count, 'row') + ' changed' : 'Done'} in ${took}`));
+  if (!result.rows) return element('section.card.result', title, note(`${result.count != null ? plural(result.count, 'row') + ' changed' : 'Done'} in ${took}`));
   const shown = result.rows.slice(0, Math.ceil(MAX_CELLS / among / result.columns.length));
   return element('section.card.result', title,
     element('div.toolbar', element('strong', (result.hasMore ? 'The first ' : '') + plural(result.rows.length, 'row')), element('span.note', took),

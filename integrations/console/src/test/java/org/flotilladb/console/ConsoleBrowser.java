@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
+import org.openqa.selenium.Rectangle;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
@@ -31,7 +32,7 @@ final class ConsoleBrowser implements AutoCloseable {
     private final ChromeDriver driver;
 
     /** Both programs are named, so Selenium downloads nothing. */
-    ConsoleBrowser(Path downloads) {
+    ConsoleBrowser(Path downloads, String... arguments) {
         Optional<File> browser = onPath("chromium").or(() -> onPath("chromium-browser"));
         Optional<File> server = onPath("chromedriver");
         assumeTrue(browser.isPresent() && server.isPresent(), "chromium and chromedriver are not on the PATH");
@@ -39,7 +40,8 @@ final class ConsoleBrowser implements AutoCloseable {
                 .setBinary(browser.get())
                 .addArguments("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync")
                 .addArguments("--disable-background-networking", "--disable-component-update", "--hide-scrollbars")
-                .addArguments("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server");
+                .addArguments("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server")
+                .addArguments(arguments);
         if (System.getProperty("user.name").equals("root")) {
             options.addArguments("--no-sandbox");
         }
@@ -80,16 +82,42 @@ final class ConsoleBrowser implements AutoCloseable {
         await("(//a | //button)[. = '" + label + "']").click();
     }
 
+    /** The second click comes only when the work of the first has ended, as it does on a fast machine. */
+    void doubleClick(String label, String afterFirst) {
+        Rectangle box = await("//button[. = '" + label + "']").getRect();
+        for (int count = 1; count <= 2; count++) {
+            for (String type : List.of("mousePressed", "mouseReleased")) {
+                driver.executeCdpCommand(
+                        "Input.dispatchMouseEvent",
+                        Map.of("type", type, "x", box.x + 5, "y", box.y + 5, "button", "left", "clickCount", count));
+            }
+            awaitText(afterFirst);
+        }
+    }
+
+    void reload() {
+        driver.navigate().refresh();
+    }
+
     void type(CharSequence... keys) {
         new Actions(driver).sendKeys(keys).perform();
     }
 
-    void run(String sql) {
+    String text() {
+        await("//div[contains(@class, 'CodeMirror')]");
+        return (String) script("return document.querySelector('.CodeMirror').CodeMirror.getValue()");
+    }
+
+    void write(String sql) {
         await("//div[contains(@class, 'CodeMirror')]");
         script(
                 "const text = document.querySelector('.CodeMirror').CodeMirror; text.setValue(arguments[0]); text.focus()",
                 sql);
-        await("//button[. = 'Run']");
+        await("//button[. = 'Run' and not(@disabled)]");
+    }
+
+    void run(String sql) {
+        write(sql);
         new Actions(driver)
                 .keyDown(Keys.CONTROL)
                 .sendKeys(Keys.ENTER)
@@ -134,7 +162,7 @@ final class ConsoleBrowser implements AutoCloseable {
                 List.of(),
                 driver.manage().logs().get("browser").getAll().stream()
                         .map(LogEntry::getMessage)
-                        .filter(message -> !message.matches(".*/api/\\w+ - Failed to load resource.*"))
+                        .filter(message -> !message.matches(".*/api/[\\w/]+ - Failed to load resource.*"))
                         .toList());
     }
 

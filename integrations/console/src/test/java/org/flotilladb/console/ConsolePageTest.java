@@ -14,13 +14,16 @@ import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchService;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -76,10 +79,18 @@ class ConsolePageTest {
         return part;
     }
 
-    private void openConsole(String url) throws Exception {
+    private ConsoleServer openConsole(String url) throws Exception {
         InetSocketAddress free = new InetSocketAddress("127.0.0.1", 0);
-        browser.open(keep(new ConsoleServer(free, (database, login) -> DriverManager.getConnection(url, login)))
-                .address());
+        ConsoleServer server =
+                keep(new ConsoleServer(free, (database, login) -> DriverManager.getConnection(url, login)));
+        browser.open(server.address());
+        return server;
+    }
+
+    private static long count(Connection connection, String table) throws SQLException {
+        ResultSet rows = connection.createStatement().executeQuery("SELECT COUNT(*) FROM " + table);
+        rows.next();
+        return rows.getLong(1);
     }
 
     private void logIn(String user, String password) {
@@ -158,7 +169,105 @@ class ConsolePageTest {
         browser.run("CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1h', 2)");
         browser.click("Jobs");
         browser.await("//td[contains(., ' ago')]");
+        browser.awaitText("the last ");
         browser.picture("jobs");
+        Files.move(folder.resolve("backups"), folder.resolve("away"));
+        browser.await("//td[. = 'everything']");
+        browser.click("Overview");
+        browser.awaitText("A total loss would cost everything.");
+        browser.picture("lost-backups");
+    }
+
+    @Test
+    void editorRunsOnlyInTheStateThatItShows() throws Exception {
+        String url = "jdbc:flotilla:mem:states";
+        Connection owner = keep(DriverManager.getConnection(url));
+        owner.createStatement()
+                .execute("CREATE TABLE t1 AS SELECT 1 n; CREATE SCHEMA test; CREATE TABLE test.t1 AS VALUES 1, 2");
+        ConsoleLogins logins = openConsole(url).logins();
+        long twelveMinutesNs = TimeUnit.MINUTES.toNanos(12);
+        browser.click("SQL");
+        browser.awaitText("Schema PUBLIC");
+        browser.run("SET SCHEMA test");
+        browser.awaitText("Schema TEST");
+        logins.closeIdle(System.nanoTime() + twelveMinutesNs);
+        browser.run("DELETE FROM t1");
+        browser.awaitText("2 rows changed");
+
+        browser.reload();
+        assertEquals("DELETE FROM t1", browser.text());
+        browser.awaitText("Schema TEST");
+        browser.click("Run");
+        browser.awaitText("0 rows changed");
+        assertEquals(1, count(owner, "public.t1"));
+
+        browser.run("BEGIN; INSERT INTO t1 VALUES 3");
+        browser.awaitText("Open transaction");
+        browser.picture("transaction");
+        logins.closeIdle(System.nanoTime() + twelveMinutesNs);
+        browser.awaitText("Transaction rolled back");
+        browser.run("INSERT INTO t1 VALUES 4");
+        browser.awaitText("Nothing has run");
+        browser.picture("rolled-back");
+        assertEquals(0, count(owner, "test.t1"));
+
+        browser.write("ALTER USER sa SET PASSWORD 'secret'");
+        browser.reload();
+        assertEquals("", browser.text());
+    }
+
+    @Test
+    void doubleClickRunsOnceAndNamesAreQuoted() throws Exception {
+        String url = "jdbc:flotilla:mem:clicks";
+        Connection owner = keep(DriverManager.getConnection(url));
+        owner.createStatement().execute("CREATE TABLE \"USER\" (\"VALUE\" VARCHAR)");
+        openConsole(url);
+        browser.click("SQL");
+        browser.write("INSERT INTO \"USER\" VALUES 'Ann'");
+        browser.doubleClick("Run", "1 row changed");
+        browser.await("//summary[. = 'USER']").click();
+        browser.click("Query this table");
+        browser.await("//button[. = 'Run' and not(@disabled)]").click();
+        browser.await("//td[. = 'Ann']");
+        assertEquals(1, count(owner, "\"USER\""));
+
+        browser.write("");
+        browser.await("//details[@open]/button[starts-with(., 'VALUE')]").click();
+        assertEquals("\"VALUE\"", browser.text());
+        browser.run("UPDATE \"USER\" SET \"VALUE\" = 'Bob' WHERE FALSE");
+        browser.awaitText("0 rows changed");
+    }
+
+    @Test
+    void statementsSortByEachTimeAndShowTheirWholePlan() throws Exception {
+        String url = "jdbc:flotilla:mem:plans";
+        Connection owner = keep(DriverManager.getConnection(url));
+        owner.createStatement().execute(TABLES);
+        String columns = IntStream.range(0, 500)
+                .mapToObj(i -> "a.balance AS column_" + i)
+                .collect(Collectors.joining(", "));
+        owner.createStatement().execute("SELECT " + columns + " FROM accounts a WHERE a.owner = 'Ann'");
+        // It has the most time in all, and the least in each call.
+        for (int id = 0; id < 5000; id++) {
+            owner.createStatement().execute("SELECT owner FROM accounts WHERE id = " + id);
+        }
+        openConsole(url);
+        browser.click("Statements");
+        for (String title : List.of("Mean", "Longest")) {
+            browser.await("//th/button[. = '" + title + "']").click();
+            browser.awaitText("Statements by " + title.toLowerCase(Locale.ROOT));
+            List<?> shares = (List<?>) browser.script(
+                    "return [...document.querySelectorAll(`td[data-title=${arguments[0]}] .meter i`)].map(bar => parseInt(bar.style.width))",
+                    title);
+            List<Long> shown = shares.stream().map(Long.class::cast).toList();
+            assertEquals(100, shown.getFirst());
+            assertEquals(shown.stream().sorted().toList().reversed(), shown);
+        }
+        browser.picture("statements-sorted");
+        browser.await("//button[contains(., 'column_1,')]").click();
+        browser.await(
+                "//pre[@class = 'plan' and contains(., 'COLUMN_499') and contains(., 'tableScan') and contains(., 'OWNER = ?')]");
+        browser.picture("long-plan");
     }
 
     @Test
@@ -320,6 +429,7 @@ class ConsolePageTest {
             browser.await("//button[contains(., 'SELECT balance')]").click();
             browser.await("//pre[contains(., 'PUBLIC.ACCOUNTS')]");
             browser.picture("statements");
+            browser.click("Close");
             browser.click("Overview");
             browser.awaitText("All is well");
             browser.picture("three-nodes");

@@ -73,7 +73,10 @@ public record SlowStatementLog(long thresholdNs, boolean showsValues) {
                 "not local, because ",
                 run.whyRemote() == null ? "" : run.whyRemote().text());
         append(line, "parameters: ", showsValues && executed != null ? parameters(executed) : "");
-        append(line, "plan: ", executed == null ? "" : Objects.requireNonNullElse(run.usage().plan, ""));
+        append(
+                line,
+                "plan: ",
+                executed == null ? "" : StatementShapes.shortened(Objects.requireNonNullElse(run.usage().plan, "")));
         long omitted = OMITTED.getAndSet(0);
         append(
                 line,

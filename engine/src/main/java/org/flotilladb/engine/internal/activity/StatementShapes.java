@@ -46,10 +46,12 @@ public final class StatementShapes {
                 .replace("/*", "#<")
                 .replace("*/", ">#")
                 .replace('\n', '\u00b6');
-        return shortened(withoutValues(marked, false)
+        String shape = withoutValues(marked, false)
                 .replace("#<", "/*")
                 .replace(">#", "*/")
-                .replace('\u00b6', '\n'));
+                .replace('\u00b6', '\n');
+        // The tables and indexes follow the columns, so a plan needs more room than a statement.
+        return read.length() < plan.length() ? shape + " ..." : shape;
     }
 
     private static String withoutValues(String sql, boolean isDdl) {

@@ -12,6 +12,10 @@ import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
 /** The statements of one instance that have taken most time, and the sum of all others. Thread-safe. */
 final class StatementStatistics {
     static final int MAX_STATEMENTS = 1000;
+
+    /** A report travels in one message. Beyond this size, the plans of the faster statements are shortened. */
+    private static final int WHOLE_PLANS_CHARS = 1_000_000;
+
     static final UsageKey OTHERS = new UsageKey("", StatementKind.OTHER, "(other statements)");
 
     /** Many go at once, so that a new statement has time to prove its weight, and few insertions sort. */
@@ -58,6 +62,18 @@ final class StatementStatistics {
         listed.values()
                 .forEach(each -> lines.add(new InstanceReport.StatementLine(
                         each.key, each.totals(false), Objects.requireNonNullElse(each.plan, ""))));
+        lines.sort(Comparator.comparingLong(line -> -line.totals().maxNs()));
+        long planChars = 0;
+        for (int i = 0; i < lines.size(); i++) {
+            InstanceReport.StatementLine line = lines.get(i);
+            planChars += line.plan().length();
+            if (planChars > WHOLE_PLANS_CHARS) {
+                lines.set(
+                        i,
+                        new InstanceReport.StatementLine(
+                                line.key(), line.totals(), StatementShapes.shortened(line.plan())));
+            }
+        }
         lines.add(new InstanceReport.StatementLine(OTHERS, others, ""));
         lines.removeIf(line -> line.totals().calls() == 0);
         return lines;

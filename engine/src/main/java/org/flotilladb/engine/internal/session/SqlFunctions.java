@@ -65,8 +65,8 @@ public final class SqlFunctions {
         SessionLocal session = H2Sessions.of(connection);
         String given = name == null ? "" : name;
         Table table = find(session, session.getCurrentSchemaName(), given);
-        int dot = given.indexOf('.');
-        if (table == null && dot > 0) {
+        // The name of a schema may have dots, too.
+        for (int dot = given.indexOf('.', 1); table == null && dot > 0; dot = given.indexOf('.', dot + 1)) {
             table = find(session, given.substring(0, dot), given.substring(dot + 1));
         }
         if (table instanceof KeySpaceTable found) {
