@@ -1,11 +1,13 @@
 package shipslog;
 
 import java.io.IOException;
-import java.util.List;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.flotilladb.Changes;
 import org.flotilladb.spring.OnChange;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -21,8 +23,12 @@ class LiveLog {
     private final LogController log;
     private final Set<SseEmitter> pages = ConcurrentHashMap.newKeySet();
 
-    LiveLog(LogController log) {
+    /** The script creates this file before it stops all instances. */
+    private final Path stopped;
+
+    LiveLog(LogController log, @Value("${home}") String home) {
         this.log = log;
+        this.stopped = Path.of(home, "stopped");
     }
 
     @OnChange(tables = "entry")
@@ -47,10 +53,15 @@ class LiveLog {
 
     /** Synchronized, so that an older log does not follow a newer one. */
     private synchronized void sendLog() {
-        List<LogController.Entry> entries = pages.isEmpty() ? List.of() : log.entries();
+        if (!pages.isEmpty()) {
+            send("log", log.entries());
+        }
+    }
+
+    private void send(String event, Object data) {
         for (SseEmitter page : pages) {
             try {
-                page.send(entries);
+                page.send(SseEmitter.event().name(event).data(data));
             } catch (IOException | IllegalStateException closed) {
                 pages.remove(page);
             }
@@ -60,6 +71,9 @@ class LiveLog {
     /** The web server would wait for these requests. */
     @EventListener(ContextClosedEvent.class)
     void close() {
+        if (Files.exists(stopped)) {
+            send("stopped", true);
+        }
         pages.forEach(SseEmitter::complete);
     }
 }

@@ -21,12 +21,13 @@ class LogController {
     private static final int MAX_TEXT_CHARS = 200;
     private static final int MAX_ATTEMPTS = 3;
 
-    record Entry(long id, String text, OffsetDateTime writtenAt, int writtenBy) {}
+    record Entry(long id, String text, OffsetDateTime writtenAt, int writtenBy, UUID request) {}
 
     /** The duration of the commit, and the number of miles after it. */
     record Sailed(long miles, double commitMs) {}
 
-    record Text(String text) {}
+    /** @param request chosen by the page, which repeats it until an instance answers */
+    record Text(String text, UUID request) {}
 
     private final JdbcClient sql;
     private final int instance;
@@ -38,7 +39,7 @@ class LogController {
 
     @GetMapping("/entries")
     List<Entry> entries() {
-        return sql.sql("SELECT id, text, written_at, written_by FROM entry ORDER BY id DESC LIMIT 12")
+        return sql.sql("SELECT id, text, written_at, written_by, request FROM entry ORDER BY id DESC LIMIT 12")
                 .query(Entry.class)
                 .list();
     }
@@ -47,13 +48,13 @@ class LogController {
     void write(@RequestBody Text entry) {
         String text = entry.text() == null ? "" : entry.text().strip();
         if (!text.isEmpty()) {
-            insertOnce(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)));
+            UUID request = entry.request() == null ? UUID.randomUUID() : entry.request();
+            insertOnce(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)), request);
         }
     }
 
     /** When a leader dies, the driver may not know whether a commit has succeeded. The unique column answers this at the next attempt. */
-    private void insertOnce(String text) {
-        UUID request = UUID.randomUUID();
+    private void insertOnce(String text, UUID request) {
         for (int attempt = 1; ; attempt++) {
             try {
                 sql.sql("INSERT INTO entry (text, written_by, request) VALUES (?, ?, ?)")

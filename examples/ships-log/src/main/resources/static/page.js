@@ -14,6 +14,14 @@ const time = ms => ms >= 1000 ? `${(ms / 1000).toFixed(1)} s` : `${ms < 10 ? ms.
 /** What each page's instance said last; state is 'up', 'away' (no process), 'starting' or 'waiting' (for a majority or a leader). */
 let instances = [];
 
+/** Whether an instance has said that the script stops. */
+let hasStopped = false;
+
+let entries = [];
+
+/** The texts that the log does not have yet, by their requests. */
+const pending = new Map();
+
 async function ask(page, path, body) {
   const options = { signal: AbortSignal.timeout(PATIENCE_MS) };
   if (body !== undefined) {
@@ -40,7 +48,10 @@ async function askAny(path, body) {
 async function watch(instance) {
   while (instances.includes(instance)) {
     try {
-      Object.assign(instance, await ask(instance.page, 'instance'), { state: 'up' });
+      const answer = await ask(instance.page, 'instance');
+      // An instance that returns belongs to a new start of the script.
+      if (instance.state === 'away') hasStopped = false;
+      Object.assign(instance, answer, { state: 'up' });
     } catch (e) {
       // The connection to a killed process is refused immediately. A timeout means that the process runs.
       if (instance.state !== 'starting') instance.state = e instanceof TypeError ? 'away' : 'waiting';
@@ -63,15 +74,17 @@ function show() {
   const away = instances.filter(each => each.state === 'away' && !each.isBeingReplaced).length;
   const hasMajority = away < 2;
   const isChanging = away > 0 || instances.some(each => each.isBeingReplaced);
+  // The script may also have ended while no instance could tell the page.
+  const isSilent = instances.every(each => each.state === 'away' || each.state === 'starting');
   instances.forEach(each => {
     const card = each.card;
-    const state = each.state === 'up' && !hasMajority ? 'waiting' : each.state;
+    const state = hasStopped || isSilent ? 'away' : each.state === 'up' && !hasMajority ? 'waiting' : each.state;
     const put = (selector, text) => { card.querySelector(selector).textContent = text; };
-    const leads = hasMajority && each === leader;
+    const leads = state !== 'away' && hasMajority && each === leader;
     card.className = `card ${state}${leads ? ' leads' : ''}`;
     put('.state', state === 'up' ? (leads ? 'leads' : leader ? 'follows' : 'votes') : state);
     put('.figure', state === 'up' ? time(each.readMs) : '…');
-    put('.detail', each.isBeingReplaced ? 'It hands over and ends as soon as a new instance has a copy of the data.' : {
+    put('.detail', hasStopped || isSilent ? 'The process is gone.' : each.isBeingReplaced ? 'It hands over and ends as soon as a new instance has a copy of the data.' : {
       up: answerer(each),
       away: 'The process is gone. It starts again after 15 seconds and catches up.',
       starting: 'A new instance with an empty directory. It finds the others and copies the data.',
@@ -80,8 +93,10 @@ function show() {
     card.querySelector('.kill').disabled = state === 'away' || state === 'starting';
     card.querySelector('.replace').disabled = state !== 'up' || isChanging;
   });
-  byId('notice').hidden = hasMajority;
-  byId('notice').textContent = `${away} of ${instances.length} instances are away. Nothing is lost; commits wait until most instances run.`;
+  byId('notice').hidden = hasMajority && !hasStopped && !isSilent;
+  byId('notice').textContent = hasStopped ? 'The script has stopped, and deletes its data. Start ./run again for a new log.'
+    : isSilent ? 'No instance answers. If the script has stopped, its data are deleted: start ./run again. Otherwise it restarts the instances.'
+    : `${away} of ${instances.length} instances are away. Nothing is lost; commits wait until most instances run.`;
 }
 
 async function sail() {
@@ -110,23 +125,41 @@ async function sail() {
 async function follow() {
   for (let turn = 0; ; turn++) {
     const events = new EventSource(`${instances[turn % instances.length].page}/api/entries/live`);
-    events.onmessage = event => showEntries(JSON.parse(event.data));
+    events.addEventListener('log', event => {
+      entries = JSON.parse(event.data);
+      entries.forEach(entry => pending.delete(entry.request));
+      showEntries();
+    });
+    events.addEventListener('stopped', () => {
+      hasStopped = true;
+      show();
+    });
     await new Promise(failed => { events.onerror = failed; });
     events.close();
     await pause(200);
   }
 }
 
-function showEntries(entries) {
-  byId('entries').replaceChildren(...entries.map(entry => {
-    const line = document.createElement('li');
-    const text = document.createElement('span');
-    const when = document.createElement('time');
-    text.textContent = entry.text;
-    when.textContent = `${new Date(entry.writtenAt).toLocaleTimeString('en-GB')} · instance ${entry.writtenBy}`;
-    line.append(text, when);
-    return line;
-  }));
+function showEntries() {
+  const line = (text, status, className = '') => {
+    const made = Object.assign(document.createElement('li'), { className });
+    made.append(Object.assign(document.createElement('span'), { textContent: text }), Object.assign(document.createElement('time'), { textContent: status }));
+    return made;
+  };
+  byId('entries').replaceChildren(
+    ...[...pending.values()].reverse().map(text => line(text, 'pending', 'pending')),
+    ...entries.map(entry => line(entry.text, `${new Date(entry.writtenAt).toLocaleTimeString('en-GB')} · instance ${entry.writtenBy}`)));
+}
+
+/** A request without an answer may still commit. All repetitions have its ID, so the database stores only one of them. */
+async function write(text) {
+  const request = crypto.randomUUID();
+  pending.set(request, text);
+  showEntries();
+  await askAny('entries', { text, request });
+  // Usually the log brings the entry. It does not if a dozen later ones have followed at once.
+  await pause(PATIENCE_MS);
+  if (pending.delete(request)) showEntries();
 }
 
 /** Adds and removes cards, so that they show the instances that the script runs. */
@@ -157,12 +190,13 @@ async function start() {
   showPages(await ask('', 'pages'), 'waiting');
   sail();
   follow();
-  byId('write').onsubmit = async event => {
+  byId('write').onsubmit = event => {
     event.preventDefault();
-    const text = byId('text').value;
+    const text = byId('text').value.trim();
     byId('text').value = '';
-    await askAny('entries', { text });
+    if (text) write(text);
   };
+  addEventListener('beforeunload', event => pending.size && !hasStopped && event.preventDefault());
   for (;;) {
     showPages(await askAny('pages'), 'starting');
     await pause(POLL_MS);
