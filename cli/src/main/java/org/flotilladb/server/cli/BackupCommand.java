@@ -2,9 +2,11 @@ package org.flotilladb.server.cli;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.UsageException;
@@ -29,7 +31,7 @@ public final class BackupCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "URL",
-            description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster for its oldest database.")
+            description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster with one database.")
     private String url;
 
     @Parameters(
@@ -59,10 +61,13 @@ public final class BackupCommand implements Callable<Integer> {
                 info = connection.unwrap(DatabaseBackups.class).take(target, full, threadCount, bar);
             }
             System.out.println("Wrote " + info.file() + ": " + info.summary() + ".");
-            for (String name : ConnectionOptions.otherDatabases(connection, url)) {
-                System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
-                        + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
-                        + ErrorFormatter.oneLine(name));
+            List<String> others = ConnectionOptions.otherDatabases(connection, url);
+            if (!others.isEmpty()) {
+                // A script that names the cluster must not take one database for all of it.
+                throw new CliException("this backup does not contain the database "
+                        + ErrorFormatter.oneLine(String.join(", nor ", others))
+                        + ". Save each database into a location of its own, with the URL "
+                        + NodeAddresses.url("backup", url) + "/NAME");
             }
         }
         return 0;

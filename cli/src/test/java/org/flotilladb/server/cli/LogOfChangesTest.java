@@ -336,6 +336,7 @@ class LogOfChangesTest {
         run("INSERT INTO t VALUES 3");
         replaceBy(url("third") + setting);
         assertEquals("1,2,3", run(IDS));
+        assertContains("keeping 2, and its changes every 1 s", run("SELECT SCHEDULE FROM FLOTILLA_BACKUP_STATUS()"));
         awaitStatus("STATE = 'DONE'");
     }
 

@@ -297,6 +297,7 @@ class ScheduledBackupsTest {
         CapturedMain backup = CapturedMain.run(
                 "backup", addresses.get(0), folder.resolve("main.backup").toString());
         assertTrue(backup.err().contains("does not contain the database shop"), backup.toString());
+        assertEquals(1, backup.code());
         CapturedMain check = CapturedMain.run("check", addresses.get(0));
         assertTrue(check.err().contains("the database shop was not checked"), check.toString());
         for (Connection connection : old) {

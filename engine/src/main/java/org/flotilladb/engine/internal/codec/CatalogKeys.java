@@ -212,6 +212,11 @@ public final class CatalogKeys {
         return meta(database, 'f').toBytes();
     }
 
+    /** The key of the schedule that a restored copy continues if it takes the place of its original. */
+    public static byte[] originalSchedule(long database) {
+        return meta(database, 'b').add('o').toBytes();
+    }
+
     /** The key of the name that a restored directory has had in its backups. */
     public static byte[] originalName(long database) {
         return meta(database, 'm').toBytes();

@@ -144,10 +144,15 @@ public final class StartedDatabase {
                     + " have ended, and its scheduled statements are paused.";
         } else if (start.mode() == Mode.HOME && (!writesThere || !schedule.hasLog())) {
             long nowMs = database.nowMs().getAsLong();
+            BackupSchedule original = BackupSchedule.of(
+                    database.transactions().read(reader -> reader.get(CatalogKeys.originalSchedule(database.id()))));
+            BackupSchedule first = original != null && original.writesTo(start.location())
+                    ? original.at(place).since(nowMs).continuous()
+                    : BackupSchedule.byDefault(place, nowMs);
             ScheduleChange.store(
                     database,
                     before -> before == null
-                            ? BackupSchedule.byDefault(place, nowMs)
+                            ? first
                             : (writesThere
                                             ? before
                                             : before.at(place).since(nowMs).after(before))
@@ -229,7 +234,7 @@ public final class StartedDatabase {
                                 + ". Drop it or remove its directory, and connect again. To keep it, name another backup location or none.");
             });
         } catch (SQLException e) {
-            if (start.isRequired() || (start.mode() == Mode.HOME && e.getCause() instanceof KeySpaceException)) {
+            if (start.isRequired() || (start.mode() != Mode.COPY && e.getCause() instanceof KeySpaceException)) {
                 throw e;
             }
             return e.getMessage();

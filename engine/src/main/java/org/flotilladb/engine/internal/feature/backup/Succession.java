@@ -284,7 +284,8 @@ final class Succession {
         boolean wasChosen =
                 inheritance.succeeds() && new RunHistory(point.place()).isChosenStart(point.run(), point.timestamp());
         if (wasChosen && schedule != null) {
-            notes.add("The database has the schedule of the chosen state: " + schedule.describe() + ".");
+            notes.add("The database has the schedule of the chosen state: " + schedule.describe()
+                    + ". It deletes none of the existing backups.");
         }
         DatabaseIdentity identity = DatabaseIdentity.restoredFrom(base, target);
         Claim claim = claim(restored, identity.id(), inheritance.mark(), schedule);
@@ -304,7 +305,12 @@ final class Succession {
                     CatalogKeys.identity(id), identity.withRights(claim, "").toBytes());
             transaction.delete(CatalogKeys.backupSchedule(id));
             if (schedule != null) {
-                transaction.put(CatalogKeys.backupSchedule(id), schedule.toBytes());
+                // A later schedule may have kept more backups than the chosen one.
+                BackupSchedule next = wasChosen ? schedule.since(intent.scheduledMs()) : schedule;
+                transaction.put(CatalogKeys.backupSchedule(id), next.toBytes());
+            } else if (values.schedule() != null) {
+                transaction.put(
+                        CatalogKeys.originalSchedule(id), values.schedule().toBytes());
             }
             if (inheritance.countsBackup()) {
                 transaction.put(

@@ -36,6 +36,8 @@ import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.RunHistory;
 import org.flotilladb.engine.internal.feature.backup.s3.FakeBucket;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -401,8 +403,8 @@ class BackupScheduleTest {
         run(target.session(), "CREATE TABLE MAILS(N INT)");
         assertNull(start(backups.toString(), true, newDatabase()));
         process().poll();
-        assertTrue(start(backups.toString(), false, newDatabase()).contains("began empty"));
-        assertThrows(SQLException.class, () -> start(backups.toString(), true, newDatabase()));
+        SQLException e = assertThrows(SQLException.class, () -> start(backups.toString(), false, newDatabase()));
+        assertTrue(e.getMessage().contains("began empty"), e.getMessage());
     }
 
     private void checkNoStart(Path from, boolean isRequired, String part) throws SQLException {
@@ -462,6 +464,31 @@ class BackupScheduleTest {
         process.poll();
         checkFailure(session, "have vanished");
         assertFalse(Files.exists(backups));
+    }
+
+    @Test
+    void scheduleOfAChosenStateDeletesNoBackupThatALaterOneHasKept() throws Exception {
+        source.cluster.withHistory(1);
+        target.cluster.withHistory(1 << 20);
+        schedule(1);
+        BackupScheduler process = process();
+        process.poll();
+        RestorePoint early = RestorePoint.newest(new RunHistory(BackupPaths.place(backups.toString())));
+        schedule(31);
+        for (int hour = 0; hour < 2; hour++) {
+            nowMs.addAndGet(HOUR_MS);
+            process.poll();
+        }
+        early.choose(DatabaseIdentity.draw(), nowMs.addAndGet(HOUR_MS));
+        restoreIfMissing(backups.toString(), true, newDatabase());
+        KeySpace keys = target.cluster.process();
+        try (BackupScheduler successor = new BackupScheduler(() -> keys, clock(nowNs::get))) {
+            for (int hour = 0; hour < 2; hour++) {
+                nowMs.addAndGet(HOUR_MS);
+                successor.poll();
+            }
+        }
+        assertEquals(List.of(1, 2, 3, 5), numbers());
     }
 
     @Test
