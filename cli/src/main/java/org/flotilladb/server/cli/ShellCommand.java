@@ -1,5 +1,9 @@
 package org.flotilladb.server.cli;
 
+import org.flotilladb.server.cli.dump.syntax.DumpFile;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.base.DecodedText.UndecodableException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -129,7 +133,7 @@ final class ShellCommand implements Callable<Integer> {
 
     private ShellScript open(Source source) throws IOException {
         if (source.file == null) {
-            return ShellScript.ofText(source.command);
+            return ShellScript.ofText(EncodingOption.checkArgument(source.command));
         }
         return source.file.toString().equals("-")
                 ? standardInput()
@@ -148,15 +152,16 @@ final class ShellCommand implements Callable<Integer> {
             throw new UsageException("--dialect loads a dump; name it with -f FILE, or send it to standard input");
         }
         try (SourceFile file = openDump();
-                SourceFile dump = file.withAsciiBytes()) {
-            dialect.check(dump);
+                DumpFile dump = DumpFile.of(file, dialect, EncodingOption.parse(options.encoding()))) {
             try (ShellConnection database = database(CompletableFuture.completedFuture(connect()))) {
                 CancelSignal cancel = new CancelSignal();
                 ResultDisplay display = new ResultDisplay(System.out, System.err, scriptScreen(), cancel::isRaised);
                 SqlRunner runner = new SqlRunner(database, display, cancel);
-                return new DumpLoader(dump, dialect, database.connection(), runner::run, System.err).load() ? 0 : 1;
+                return new DumpLoader(dump, database.connection(), runner::run, System.err).load() ? 0 : 1;
             }
-        } catch (EOFException | ZipException | CharacterCodingException e) {
+        } catch (UndecodableException e) {
+            throw new CliException("the dump: " + EncodingOption.explain(e), e);
+        } catch (EOFException | ZipException e) {
             throw SourceFile.damaged("the dump", e);
         }
     }
@@ -166,7 +171,7 @@ final class ShellCommand implements Callable<Integer> {
             return SourceFile.copy("standard input", System.in);
         }
         if (sources.stream().allMatch(source -> source.file == null)) {
-            String text = sources.stream().map(source -> source.command + "\n;").collect(Collectors.joining("\n"));
+            String text = sources.stream().map(source -> EncodingOption.checkArgument(source.command) + "\n;").collect(Collectors.joining("\n"));
             return SourceFile.copy("-c", new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
         if (sources.size() > 1) {

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli;
 
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.server.cli.common.UsageException;
@@ -40,7 +41,7 @@ final class ShellOptions {
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
-            description = "The encoding of scripts. By default it is detected in a file, and UTF-8 in a pipe.")
+            description = EncodingOption.DESCRIPTION)
     private String encoding;
 
     /** Null unless it is given. */
@@ -62,9 +63,7 @@ final class ShellOptions {
             throw new UsageException(
                     "--dialect loads a dump, and works without --format, --no-header, --single-transaction, --continue-on-error and --set");
         }
-        if (loadsDump && encoding != null) {
-            throw new UsageException("--dialect reads the encoding from the dump; omit --encoding");
-        }
+        variables.forEach(EncodingOption::checkArgument);
         if (isSingleTransaction && continuesOnError) {
             throw new UsageException("--single-transaction ends at the first error; omit it, or --continue-on-error");
         }

@@ -88,14 +88,13 @@ class ShellScriptsTest {
     void scriptIsTheSameHoweverItWasSaved() throws IOException {
         for (String lineEnd : List.of("\n", "\r\n", "\r")) {
             String text = String.join(lineEnd, "-- Größe", "\\set n 7", "SELECT 'é', :n", "\\g", "", "SELECT nothing;");
-            for (String encoding : List.of("UTF-8", "UTF-16", "x-UTF-16LE-BOM", "ISO-8859-1")) {
+            for (String encoding : List.of("UTF-8", "UTF-16", "x-UTF-16LE-BOM", "X-UTF-32LE-BOM")) {
                 byte[] bytes = text.getBytes(Charset.forName(encoding));
                 for (CapturedMain run : List.of(
                         shell("-f", file("plain.sql", bytes)),
                         CapturedMain.runWithInput(gzip(bytes), "shell", URL, "-t"))) {
                     assertEquals("é\t7\n", run.out(), run::toString);
                     assertTrue(run.err().contains(", line 6: Column"), run::toString);
-                    assertEquals(encoding.startsWith("ISO"), run.err().contains("is read as windows-1252"));
                 }
             }
         }
@@ -105,7 +104,8 @@ class ShellScriptsTest {
     void doubtfulOrDamagedBytesRunNothing() throws IOException {
         byte[] russian = "INSERT INTO t VALUES 1;\nSELECT 'Привет';".getBytes(Charset.forName("windows-1251"));
         String script = file("russian.sql", russian);
-        assertTrue(shell("-f", script).err().contains("line 2 is not UTF-8"));
+        assertTrue(shell("-f", script).err().contains("line 2 is not in UTF-8; name its encoding with --encoding"));
+        assertEquals(2, shell("-c", "INSERT INTO t VALUES LENGTH('\ufffd')").code());
         byte[] whole = gzip("INSERT INTO t VALUES 1;".getBytes(UTF_8));
         String cut = file("cut.sql.gz", Arrays.copyOf(whole, whole.length - 4));
         assertTrue(shell("-c", "INSERT INTO t VALUES 1", "-f", cut).err().contains("is cut off or damaged"));
@@ -113,10 +113,9 @@ class ShellScriptsTest {
 
         assertEquals(
                 "Привет\n", shell("--encoding", "windows-1251", "-f", script).out());
-        assertEquals(
-                new CapturedMain(
-                        1, "", "flotilla: standard input is not in UTF-8; name its encoding with --encoding\n"),
-                CapturedMain.runWithInput("SELECT 'é';".getBytes(ISO_8859_1), "shell", URL));
+        CapturedMain piped = CapturedMain.runWithInput("SELECT 'é';".getBytes(ISO_8859_1), "shell", URL);
+        assertEquals(1, piped.code());
+        assertTrue(piped.err().startsWith("flotilla: standard input: line 1 is not in UTF-8; name its"), piped.err());
     }
 
     @Test

@@ -12,7 +12,7 @@ import org.h2.store.fs.FilePath;
 
 /**
  * Rewrites calls of {@code CSVREAD} so that they open the file through {@link CsvFile}. This applies if the statement
- * has the file name as a literal and no encoding. H2 itself reads every file as UTF-8 and replaces invalid bytes.
+ * has the file name as a literal and no encoding. H2 itself would read the header of every file as UTF-8 with commas.
  * Connections and statements pass each SQL text through this class on the caller's thread. It has no state.
  */
 public final class CsvCalls {

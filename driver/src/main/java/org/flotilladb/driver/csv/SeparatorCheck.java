@@ -15,7 +15,6 @@ final class SeparatorCheck {
     /** Throws if H2 would read several columns as one. */
     static void check(String text, String name) throws CsvException {
         List<String> lines = text.lines()
-                .map(line -> line.startsWith("\uFEFF") ? line.substring(1) : line)
                 .filter(line -> !line.isBlank())
                 .limit(MAX_LINES)
                 .toList();

@@ -1,125 +1,76 @@
 package org.flotilladb.driver.csv;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
-import java.nio.charset.CodingErrorAction;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import org.flotilladb.base.TextEncodings;
+import org.flotilladb.base.DecodedText;
+import org.flotilladb.base.DecodedText.UndecodableException;
 
-/**
- * Converts a text file to UTF-8. Its first bytes determine the encoding; the default is UTF-8. Invalid bytes cause
- * an error.
- */
+/** The {@link DecodedText} of a file in UTF-8, because H2 knows only the byte order mark of that encoding. Used by one thread. */
 final class Utf8Stream extends InputStream {
-    private static final int BUFFER_BYTES = 1 << 16;
-
-    private final InputStream file;
+    private final DecodedText text;
     private final String name;
-    private final CharsetDecoder decoder;
-    private final ByteBuffer encoded = ByteBuffer.allocate(BUFFER_BYTES);
-    private final CharBuffer text = CharBuffer.allocate(BUFFER_BYTES);
-    private ByteBuffer ready = ByteBuffer.allocate(0);
-    /** The position in the file of the next byte for the decoder. */
-    private long position;
+    private final char[] part = new char[1 << 16];
+    private final ByteArrayOutputStream encoded = new ByteArrayOutputStream();
+    private final Writer encoder = new OutputStreamWriter(encoded, StandardCharsets.UTF_8);
+    private InputStream ready = nullInputStream();
 
-    private boolean ended;
-
-    private Utf8Stream(InputStream file, String name) throws IOException {
-        this.file = file;
+    private Utf8Stream(DecodedText text, String name) {
+        this.text = text;
         this.name = name;
-        encoded.limit(0);
-        fill();
-        decoder = TextEncodings.markedOrUtf8(Arrays.copyOf(encoded.array(), encoded.limit()))
-                .newDecoder()
-                .onMalformedInput(CodingErrorAction.REPORT)
-                .onUnmappableCharacter(CodingErrorAction.REPORT);
     }
 
     /** @param separated whether the statement defines the separator; otherwise the first lines are checked */
     static InputStream open(InputStream file, String name, boolean separated) throws IOException {
-        boolean opened = false;
         try {
-            Utf8Stream stream = new Utf8Stream(file, name);
-            stream.decode();
-            if (!separated) {
-                SeparatorCheck.check(
-                        StandardCharsets.UTF_8.decode(stream.ready.duplicate()).toString(), name);
+            Utf8Stream stream = new Utf8Stream(DecodedText.of(file, null), name);
+            if (stream.fill() && !separated) {
+                SeparatorCheck.check(stream.encoded.toString(StandardCharsets.UTF_8), name);
             }
-            opened = true;
             return stream;
-        } finally {
-            if (!opened) {
-                file.close();
-            }
+        } catch (IOException e) {
+            file.close();
+            throw e;
         }
     }
 
-    /** Reads until the buffer is full or the file ends. */
-    private void fill() throws IOException {
-        encoded.compact();
-        while (encoded.hasRemaining() && !ended) {
-            int read = file.read(encoded.array(), encoded.position(), encoded.remaining());
-            if (read < 0) {
-                ended = true;
-            } else {
-                encoded.position(encoded.position() + read);
+    /** Returns false at the end of the file. */
+    private boolean fill() throws IOException {
+        while (ready.available() == 0) {
+            int count;
+            try {
+                count = text.read(part);
+            } catch (UndecodableException e) {
+                throw new CsvException(name + ": " + e.getMessage() + "; name its encoding, for example with CSVREAD('"
+                        + name + "', NULL, 'charset=windows-1252').");
             }
-        }
-        encoded.flip();
-    }
-
-    /** Decodes the next part of the text. Returns false at the end of the file. */
-    private boolean decode() throws IOException {
-        while (!ready.hasRemaining()) {
-            fill();
-            if (!encoded.hasRemaining()) {
+            if (count < 0) {
                 return false;
             }
-            text.clear();
-            int before = encoded.position();
-            CoderResult result = decoder.decode(encoded, text, ended);
-            position += encoded.position() - before;
-            if (result.isError()) {
-                throw unreadable();
-            }
-            ready = StandardCharsets.UTF_8.encode(text.flip());
+            encoded.reset();
+            encoder.write(part, 0, count);
+            encoder.flush();
+            ready = new ByteArrayInputStream(encoded.toByteArray());
         }
         return true;
     }
 
-    private CsvException unreadable() {
-        return new CsvException(name + " is not text in " + decoder.charset() + ": byte 0x"
-                + String.format("%02X", encoded.get(encoded.position())) + " at position " + position
-                + " belongs to no character. Programs on Windows often write windows-1252; name the encoding: CSVREAD('"
-                + name
-                + "', NULL, 'charset=windows-1252').");
-    }
-
     @Override
     public int read() throws IOException {
-        return decode() ? ready.get() & 0xFF : -1;
+        return fill() ? ready.read() : -1;
     }
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
-        if (length == 0) {
-            return 0;
-        }
-        if (!decode()) {
-            return -1;
-        }
-        int count = Math.min(length, ready.remaining());
-        ready.get(target, offset, count);
-        return count;
+        return length == 0 ? 0 : fill() ? ready.read(target, offset, length) : -1;
     }
 
     @Override
     public void close() throws IOException {
-        file.close();
+        text.close();
     }
 }

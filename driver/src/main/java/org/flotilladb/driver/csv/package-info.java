@@ -1,2 +1,2 @@
-/** Text files for {@code CSVREAD}: detects their encoding, and reports files that H2 would misread. */
+/** Text files for {@code CSVREAD}: follows their byte order mark, and reports files that H2 would misread. */
 package org.flotilladb.driver.csv;

@@ -126,7 +126,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
     }
 
     private static Reader ascii(InputStream in) {
-        return in == null ? null : new InputStreamReader(in, StandardCharsets.US_ASCII);
+        return in == null ? null : new InputStreamReader(in, StandardCharsets.US_ASCII.newDecoder());
     }
 
     private static int valueType(int sqlType) throws SQLException {

@@ -1,5 +1,7 @@
 package org.flotilladb.junit;
 
+import org.flotilladb.base.DecodedText;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Modifier;
@@ -15,7 +17,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import javax.sql.DataSource;
-import org.flotilladb.base.TextEncodings;
 import org.flotilladb.server.node.testing.DisposableDatabase;
 import org.flotilladb.server.node.testing.DisposableDatabase.Template;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
@@ -96,12 +97,8 @@ record TemplateRecipe(List<Class<? extends DatabaseSetup>> setup, List<String> s
 
     private static String decode(byte[] bytes) throws IOException {
         try {
-            return TextEncodings.markedOrUtf8(bytes)
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString()
-                    .replaceFirst("^\ufeff", "");
-        } catch (CharacterCodingException e) {
+            return DecodedText.of(new ByteArrayInputStream(bytes), null).readAllAsString();
+        } catch (DecodedText.UndecodableException e) {
             throw new IOException("it is in another encoding. Save it as UTF-8.", e);
         }
     }

@@ -69,9 +69,48 @@ class CsvFilesTest {
     void otherEncodingReportsOption() throws Exception {
         Path file = file("name,town\nZoë,Rome\n", Charset.forName("windows-1252"));
         String message = message("SELECT * FROM CSVREAD('" + file + "')");
-        assertTrue(message.contains("byte 0xEB at position 12"), message);
+        assertTrue(message.contains("line 2 is not in UTF-8"), message);
         String advised = message.substring(message.indexOf("CSVREAD("), message.lastIndexOf(')') + 1);
         assertEquals("Zoë,Rome;", read("SELECT * FROM " + advised));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT * FROM CSVREAD('' || 'PATH')",
+                "SELECT * FROM CSVREAD('PATH', NULL, 'charset=UTF-8 fieldSeparator=,')",
+                "SELECT * FROM CSVREAD('PATH', NULL, 'US-ASCII')",
+                "CALL CSVREAD(TRIM('PATH'))",
+                "SELECT * FROM people",
+                "SELECT (SELECT MAX(name) FROM (SELECT * FROM people))",
+                "CREATE TABLE t AS SELECT * FROM (SELECT * FROM people) JOIN (SELECT 1 a) ON TRUE",
+                "SET @name = (SELECT MAX(name) FROM people)",
+                "EXECUTE IMMEDIATE $$CREATE TABLE t AS SELECT * FROM CSVREAD('PATH')$$",
+                "SELECT FILE_READ('PATH', NULL)",
+                "CREATE TABLE t AS SELECT FILE_READ(f, 'UTF-8') c FROM (SELECT 'PATH' f)"
+            })
+    void noFormOfACallReplacesCharacters(String form) throws Exception {
+        Path file = file(ROWS, Charset.forName("windows-1250"));
+        String sql = form.replace("PATH", file.toString());
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("CREATE VIEW people AS SELECT * FROM CSVREAD('" + file + "')");
+            try {
+                String message = assertThrows(SQLException.class, () -> statement.execute(sql))
+                        .getMessage();
+                assertTrue(message.contains("line 2 is not in "), message);
+                file("name,town\nAnn,Rome\n", StandardCharsets.UTF_8);
+                statement.execute(sql);
+            } finally {
+                statement.execute("DROP ALL OBJECTS");
+            }
+        }
+    }
+
+    @Test
+    void utf16WithoutAMarkNeedsItsName() throws Exception {
+        Path file = file("name,town\nAnn,Rome\n", StandardCharsets.UTF_16LE);
+        assertTrue(message("SELECT * FROM CSVREAD('" + file + "')").contains("line 1 is not in UTF-8"));
+        assertEquals("Ann,Rome;", read("SELECT * FROM CSVREAD('" + file + "', NULL, 'charset=UTF-16LE')"));
     }
 
     @Test
@@ -82,7 +121,7 @@ class CsvFilesTest {
         bytes[bytes.length - 2] = (byte) 0xFF;
         Files.write(file, bytes);
         String message = message("SELECT COUNT(*) FROM CSVREAD('" + file + "')");
-        assertTrue(message.contains("at position " + (bytes.length - 3)), message);
+        assertTrue(message.contains("line 20001 is not in UTF-8"), message);
     }
 
     @ParameterizedTest

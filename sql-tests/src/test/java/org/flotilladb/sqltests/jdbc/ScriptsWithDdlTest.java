@@ -76,31 +76,51 @@ class ScriptsWithDdlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"windows-1252", "UTF-16"})
-    void fileInAnotherEncodingNeedsItsCharset(String charset, @TempDir Path directory)
+    @ValueSource(
+            strings = {
+                "RUNSCRIPT FROM 'FILE'%s",
+                "RUNSCRIPT FROM ?%s",
+                "RUNSCRIPT FROM '' || ?%s QUIRKS_MODE",
+                "RUNSCRIPT FROM 'FILE'%s VARIABLE_BINARY",
+                "RUNSCRIPT FROM 'FILE'%s FROM_1X",
+                "EXECUTE IMMEDIATE $$RUNSCRIPT FROM 'FILE'%s$$"
+            })
+    void fileNeedsAByteOrderMarkOrItsCharsetUnlessItIsUtf8(String form, @TempDir Path directory)
             throws SQLException, IOException {
-        String script = "DELETE FROM mails WHERE id < 0;\nUPDATE mails\nSET body = 'Zürich' WHERE id = 1;";
-        String run = "RUNSCRIPT FROM '"
-                + Files.writeString(directory.resolve("a.sql"), script, Charset.forName(charset)) + "'";
-        String message =
-                assertThrows(SQLException.class, () -> statement.execute(run)).getMessage();
-        assertTrue(
-                message.contains((charset.equals("UTF-16") ? "line 1" : "line 3") + " of the script is not in UTF-8"),
-                message);
-        assertEquals(0, number("SELECT COUNT(*) FROM mails WHERE body LIKE 'Z%'"));
+        String script = "DELETE FROM mails WHERE id < 0;\nUPDATE mails\nSET body = 'Łódź' WHERE id = %d;";
+        Path file = directory.resolve("a.sql");
+        Files.writeString(file, script.formatted(1), Charset.forName("windows-1250"));
+        String message = assertThrows(SQLException.class, () -> runScript(form.formatted(""), file))
+                .getMessage();
+        assertTrue(message.contains("line 3 is not in UTF-8") && message.contains("CHARSET"), message);
+        assertEquals(0, number("SELECT COUNT(*) FROM mails WHERE body LIKE '_%d_' AND LENGTH(body) = 4"));
 
-        statement.execute(run + " CHARSET '" + charset + "'");
-        assertEquals(1, number("SELECT COUNT(*) FROM mails WHERE body = 'Zürich'"));
+        runScript(form.formatted(" CHARSET 'windows-1250'"), file);
+        Files.writeString(file, script.formatted(2), StandardCharsets.UTF_16);
+        runScript(form.formatted(""), file);
+        assertEquals(2, number("SELECT COUNT(*) FROM mails WHERE body = 'Łódź'"));
+    }
+
+    private void runScript(String sql, Path file) throws SQLException {
+        try (PreparedStatement run = statement.getConnection().prepareStatement(sql.replace("FILE", file.toString()))) {
+            if (sql.contains("?")) {
+                run.setString(1, file.toString());
+            }
+            run.execute();
+        }
     }
 
     @Test
-    void commentsOfAFileMayHaveAnyEncoding(@TempDir Path directory) throws SQLException, IOException {
+    void preparedScriptRunsTheFileOfEachExecution(@TempDir Path directory) throws SQLException, IOException {
         String body = "\ufffd" + Character.toString(0x1f3ff).repeat(5_000);
-        Path file = Files.writeString(
-                directory.resolve("a.sql"), "-- Änderung\n/* für Köln */", StandardCharsets.ISO_8859_1);
-        Files.writeString(file, "UPDATE mails SET body = '" + body + "' WHERE id = 1;", StandardOpenOption.APPEND);
-        statement.execute("RUNSCRIPT FROM '" + file + "'");
-        assertEquals(1, number("SELECT COUNT(*) FROM mails WHERE body = '" + body + "'"));
+        try (PreparedStatement run = statement.getConnection().prepareStatement("RUNSCRIPT FROM ?")) {
+            for (int id = 1; id <= 2; id++) {
+                String sql = "UPDATE mails SET body = '" + body + "' WHERE id = " + id;
+                run.setString(1, Files.writeString(directory.resolve(id + ".sql"), sql).toString());
+                run.execute();
+            }
+        }
+        assertEquals(2, number("SELECT COUNT(*) FROM mails WHERE body = '" + body + "'"));
     }
 
     @Test

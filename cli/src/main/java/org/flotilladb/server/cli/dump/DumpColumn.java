@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -152,8 +153,7 @@ final class DumpColumn {
         return new DumpException(
                 valueLine,
                 value.text() == null
-                        ? "the text for the column " + name + " is not in the encoding of the dump; convert the dump to"
-                                + " UTF-8, for example with iconv"
+                        ? "the text for the column " + name + " is not in the encoding of the dump; " + EncodingOption.ADVICE
                         : "the column " + name + " cannot hold " + value.excerpt() + "; correct the value");
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.dump.syntax.DumpFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -30,6 +31,7 @@ import org.flotilladb.server.cli.transfer.load.ImportJob;
 public final class DumpLoader {
     private static final int PROGRESS_ROWS = 1000;
 
+    private final DumpFile dump;
     private final SourceFile source;
     private final DumpSchema schema;
     private final SchemaWriter writer;
@@ -50,16 +52,16 @@ public final class DumpLoader {
      * @param err receives the report and errors
      */
     public DumpLoader(
-            SourceFile source,
-            DumpDialect dialect,
+            DumpFile dump,
             Connection connection,
             BiPredicate<String, String> queries,
             PrintStream err)
             throws SQLException {
-        this.source = source;
+        this.dump = dump;
+        this.source = dump.source();
         this.queries = queries;
         this.err = err;
-        schema = new DumpSchema(dialect, new TargetDatabase(connection));
+        schema = new DumpSchema(dump.dialect(), new TargetDatabase(connection));
         views = new ViewWriter(schema);
         writer = new SchemaWriter(schema, views);
     }
@@ -115,7 +117,7 @@ public final class DumpLoader {
     private DumpReader begin(InputStream in) throws IOException {
         searchPath = "";
         schema.use("");
-        return new DumpReader(in, schema.dialect);
+        return dump.reader(in);
     }
 
     /** Returns the next statement, and follows the changes of the current schema. */

@@ -1,5 +1,9 @@
 package org.flotilladb.server.cli.shell;
 
+import java.io.Writer;
+import org.flotilladb.server.cli.common.EncodingOption;
+import org.flotilladb.base.DecodedText.UndecodableException;
+import org.flotilladb.base.DecodedText;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -26,16 +30,16 @@ import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.TextEncoding;
 
 /**
- * The text of a script: an argument, a file or a pipe. A file may have gzip and the encodings that an import detects, and all its bytes are
+ * The text of a script: an argument, a file or a pipe. A file may have gzip, and all its bytes are
  * checked before its first statement runs. Used by one thread.
  */
 public final class ShellScript implements Closeable {
-    /** The first bytes of gzip, UTF-16 and UTF-32. No text in UTF-8 begins with one of them. */
-    private static final Set<Integer> MARKS = Set.of(0x1f, 0xff, 0xfe, 0);
+    /** No text in UTF-8 begins with this byte. */
+    private static final int GZIP_MARK = 0x1f;
 
     private final String name;
     private final Path path;
-    private final String encoding;
+    private final Charset encoding;
 
     /** The first bytes show whether the script is a dump of another database. A pipe cannot be read again for them. */
     private final ByteArrayOutputStream start = new ByteArrayOutputStream();
@@ -43,12 +47,11 @@ public final class ShellScript implements Closeable {
     private InputStream pipe;
     private SourceFile file;
     private Reader text;
-    private Charset charset;
 
     private ShellScript(String name, Path path, String encoding) {
         this.name = name;
         this.path = path;
-        this.encoding = encoding;
+        this.encoding = EncodingOption.parse(encoding);
     }
 
     public static ShellScript ofText(String sql) {
@@ -57,14 +60,14 @@ public final class ShellScript implements Closeable {
         return script;
     }
 
-    /** @param encoding null to detect it */
+    /** @param encoding null for UTF-8 */
     public static ShellScript ofPipe(InputStream in, String name, String encoding) {
         ShellScript script = new ShellScript(name, null, encoding);
         script.pipe = in;
         return script;
     }
 
-    /** @param encoding null to detect it */
+    /** @param encoding null for UTF-8 */
     public static ShellScript ofFile(Path path, String encoding) throws IOException {
         ShellScript script = new ShellScript(path.toString(), path, encoding);
         if (SourceFile.isPipe(path)) {
@@ -77,25 +80,18 @@ public final class ShellScript implements Closeable {
 
     private void open(SourceFile whole) throws IOException {
         file = whole;
-        try {
+        try (Reader all = file.text(encoding)) {
             start.writeBytes(file.head().getBytes(StandardCharsets.ISO_8859_1));
-            charset = TextEncoding.of(file, encoding);
+            all.transferTo(Writer.nullWriter());
         } catch (EOFException | ZipException e) {
             throw SourceFile.damaged(name, e);
-        } catch (UsageException e) {
-            throw e;
-        } catch (CliException e) {
-            throw new CliException(dialectAdvice().orElse(name + ": " + e.getMessage()), e);
+        } catch (UndecodableException e) {
+            throw undecodable(e);
         }
-        text = decoded(file.open());
+        text = new BufferedReader(file.text(encoding));
     }
 
-    private Reader decoded(InputStream bytes) {
-        // The default decoder would replace invalid bytes.
-        return new BufferedReader(new InputStreamReader(bytes, charset.newDecoder()));
-    }
-
-    /** Waits for the first byte of a pipe. Its statements run as they arrive, unless it has one of the marks. */
+    /** Waits for the first byte of a pipe. Its statements run as they arrive, unless it is compressed. */
     Reader text() throws IOException {
         if (text == null) {
             PushbackInputStream in = new PushbackInputStream(pipe);
@@ -103,11 +99,10 @@ public final class ShellScript implements Closeable {
             if (first >= 0) {
                 in.unread(first);
             }
-            if (MARKS.contains(first)) {
+            if (first == GZIP_MARK) {
                 open(SourceFile.copy(name, in));
             } else {
-                charset = encoding == null ? StandardCharsets.UTF_8 : TextEncoding.named(encoding);
-                text = decoded(new RecordedStart(in));
+                text = new BufferedReader(DecodedText.of(new RecordedStart(in), encoding));
             }
         }
         return text;
@@ -123,21 +118,14 @@ public final class ShellScript implements Closeable {
         return path;
     }
 
-    /** Says so if the encoding is a guess. */
-    Optional<String> assumption() {
-        return Optional.of(
-                        name + " is not in UTF-8, so it is read as " + charset + "; --encoding names another encoding")
-                .filter(warning -> encoding == null && TextEncoding.WESTERN.equals(charset));
-    }
-
     /** Returns how to load the script, if what was read of it is a dump of another database. */
     public Optional<String> dialectAdvice() {
         return DumpDialect.recognize(start.toString(StandardCharsets.UTF_8)).map(found -> found.advice(name));
     }
 
-    CliException undecodable(CharacterCodingException cause) {
+    CliException undecodable(UndecodableException cause) {
         return new CliException(
-                dialectAdvice().orElse(name + " is not in " + charset + "; name its encoding with --encoding"), cause);
+                dialectAdvice().orElse(name + ": " + EncodingOption.explain(cause)), cause);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.shell;
 
+import org.flotilladb.base.DecodedText.UndecodableException;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -42,7 +43,7 @@ public final class ShellSession {
         this.runner = new SqlRunner(database, display, cancel);
     }
 
-    /** Sets the encoding of the files that scripts include; null detects it. */
+    /** Sets the encoding of the files that scripts include; null for UTF-8. */
     public void setEncoding(String encoding) {
         this.encoding = encoding;
     }
@@ -64,13 +65,12 @@ public final class ShellSession {
 
     private boolean run(ShellScript script) throws IOException {
         Reader text = script.text();
-        script.assumption().ifPresent(display::warning);
         if (script.path() != null) {
             openFiles.push(script.path());
         }
         try {
             return runScript(text, script.name());
-        } catch (CharacterCodingException e) {
+        } catch (UndecodableException e) {
             throw script.undecodable(e);
         } finally {
             openFiles.removeFirstOccurrence(script.path());

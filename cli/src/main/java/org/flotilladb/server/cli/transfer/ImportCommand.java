@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer;
 
+import org.flotilladb.base.DecodedText.UndecodableException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.EOFException;
 import java.io.IOException;
 import java.sql.Connection;
@@ -30,7 +32,7 @@ import picocli.CommandLine.Parameters;
                 "Load a CSV, TSV, JSON Lines or .xlsx file into a table, or all tables of an H2 database (.mv.db).",
         footer = {
             "",
-            "The command detects the encoding, the separator, the header and the types. After an interruption, the",
+            "The command detects the separator, the header and the types. After an interruption, the",
             "same command continues. The exit code is 3 if it has rejected rows or left out objects."
         })
 public final class ImportCommand implements Callable<Integer> {
@@ -65,7 +67,9 @@ public final class ImportCommand implements Callable<Integer> {
             return run(file) ? 0 : EXIT_INCOMPLETE;
         } catch (KeySpaceException e) {
             throw new CliException(e.getMessage(), e);
-        } catch (ZipException | EOFException e) {
+        } catch (UndecodableException e) {
+            throw new CliException(shownName() + ": " + EncodingOption.explain(e), e);
+        } catch (ZipException| EOFException e) {
             throw SourceFile.damaged(fileName, e);
         }
     }
@@ -78,7 +82,9 @@ public final class ImportCommand implements Callable<Integer> {
             return rows.run(connection, System.err, cancelled);
         } catch (KeySpaceException e) {
             throw new CliException(e.getMessage(), e);
-        } catch (ZipException | EOFException e) {
+        } catch (UndecodableException e) {
+            throw new CliException(shownName() + ": " + EncodingOption.explain(e), e);
+        } catch (ZipException| EOFException e) {
             throw SourceFile.damaged(fileName, e);
         }
     }
@@ -100,8 +106,12 @@ public final class ImportCommand implements Callable<Integer> {
         } catch (UsageException e) {
             throw e;
         } catch (CliException e) {
-            throw new CliException((fileName.equals("-") ? "standard input" : fileName) + ": " + e.getMessage(), e);
+            throw new CliException(shownName() + ": " + e.getMessage(), e);
         }
+    }
+
+    private String shownName() {
+        return fileName.equals("-") ? "standard input" : fileName;
     }
 
     private Connection connectToFlotilla() throws SQLException {

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import java.util.stream.Stream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -242,11 +244,23 @@ class DumpLoaderTest {
         }
         shell(0, compressed.toByteArray(), "--dialect", "postgresql");
         shell(0, dump.getBytes(UTF_16), "--dialect", "postgresql");
-        shell(0, dump.getBytes(UTF_16LE), "--dialect", "postgresql");
+        assertTrue(shell(1, dump.getBytes(UTF_16LE), "--dialect", "postgresql").contains("--encoding"));
+        shell(0, dump.getBytes(UTF_16LE), "--dialect", "postgresql", "--encoding", "UTF-16LE");
         load("postgresql", "\uFEFF" + dump);
         byte[] cutOff = Arrays.copyOf(compressed.toByteArray(), compressed.size() - 12);
         assertTrue(shell(1, cutOff, "--dialect", "postgresql").contains("is cut off or damaged"));
         assertEquals("é\né\né\né", run("SELECT v FROM t"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"postgresql", "mysql", "sqlite"})
+    void encodingIsThatOfTheMarkOrTheOption(String dialect) throws Exception {
+        String dump = "CREATE TABLE IF NOT EXISTS t (v text); INSERT INTO t VALUES ('Łódź');";
+        byte[] polish = dump.getBytes("windows-1250");
+        assertTrue(shell(1, polish, "--dialect", dialect).contains("--encoding"));
+        shell(0, polish, "--dialect", dialect, "--encoding", "windows-1250");
+        shell(0, ("SET NAMES latin1; " + dump).getBytes(UTF_16), "--dialect", dialect);
+        assertEquals("Łódź\nŁódź", run("SELECT v FROM t"));
     }
 
     @Test
@@ -469,7 +483,7 @@ class DumpLoaderTest {
                 """;
         shell(0, dump.getBytes(ISO_8859_1), "--dialect", "mysql");
         assertEquals("é|x", run("SELECT * FROM a, b"));
-        assertTrue(fail("mysql", "SET NAMES sjis; SELECT 'é';").contains("the encoding sjis is not supported"));
+        assertTrue(fail("mysql", "SET NAMES sjis; SELECT 'é';").contains("the encoding sjis of the dump is not known"));
     }
 
     @Test
@@ -523,9 +537,8 @@ class DumpLoaderTest {
 
     private String shell(int expectedCode, byte[] dump, String... option) throws IOException {
         String file = Files.write(folder.resolve("dump.sql"), dump).toString();
-        CapturedMain run = option.length == 0
-                ? CapturedMain.run("shell", URL, "-f", file)
-                : CapturedMain.run("shell", URL, "-f", file, option[0], option[1]);
+        CapturedMain run = CapturedMain.run(Stream.concat(Stream.of("shell", URL, "-f", file), Stream.of(option))
+                .toArray(String[]::new));
         assertEquals(expectedCode, run.code(), run.err());
         return run.err().replace(file, "dump.sql");
     }

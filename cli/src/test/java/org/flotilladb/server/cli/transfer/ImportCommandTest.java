@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.nio.charset.Charset;
+import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -254,5 +256,18 @@ class ImportCommandTest extends TransferFixture {
         }
         succeeds("import", file("t.csv", "a,b\n08:15:00.000+01,1.50\n"));
         assertEquals(List.of("08:15:00+01|INTERVAL '1.5' SECOND"), rows("SELECT a, b FROM t"));
+    }
+
+    @Test
+    void encodingIsNeverGuessed() throws Exception {
+        Map<String, String> towns = Map.of(
+                "windows-1250", "Łódź", "windows-1252", "Malmö", "windows-1254", "Iğdır", "UTF-16LE", "Rome");
+        for (Map.Entry<String, String> town : towns.entrySet()) {
+            Path file = directory.resolve("t.csv");
+            Files.writeString(file, "town\r\n" + town.getValue(), Charset.forName(town.getKey()));
+            importFails(file, " is not in UTF-8; name its encoding with --encoding");
+            succeeds("import", file, "--encoding", town.getKey());
+            assertEquals(List.of(town.getValue()), rows("SELECT * FROM OLD TABLE (DELETE FROM t)"));
+        }
     }
 }

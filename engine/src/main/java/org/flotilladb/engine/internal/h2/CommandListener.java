@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.command.dml.ScriptCommand;
 import java.sql.SQLException;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -70,6 +71,9 @@ public final class CommandListener implements DatabaseEventListener {
         } else if (running != null && state == STATE_STATEMENT_PROGRESS && rows == 0) {
             // H2 reports this before the first row of each query.
             passHistory(running);
+            if (running.readsFilesLate) {
+                CommandTree.visitPlan(running.statement(), TextFiles::install);
+            }
         } else if (running != null && state == STATE_STATEMENT_PROGRESS) {
             running.produced(rows);
         }
@@ -110,6 +114,10 @@ public final class CommandListener implements DatabaseEventListener {
         Prepared statement = CommandTree.first(command);
         PreparedPlans.release(statement);
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
+        if (running.statement() instanceof RunScriptCommand || running.statement() instanceof ScriptCommand) {
+            // H2 would use the file of the first execution again, although the parameter has changed.
+            H2Fields.SCRIPT_FILE_NAME.set(running.statement(), null);
+        }
         watchDefinition(session, running);
         passHistory(running);
         chooseStreams(session, running);
@@ -134,6 +142,8 @@ public final class CommandListener implements DatabaseEventListener {
             replace(running, new DelegatedQuery(session, statement, maxRows -> explained(statement, running, maxRows)));
         } else if (statement instanceof ExecuteImmediate) {
             replace(running, session, () -> runComputed(session, statement));
+        } else if (running.statement() instanceof RunScriptCommand script) {
+            replace(running, session, () -> ScriptFile.runInH2(session, script, statement::update));
         } else if (statement instanceof Set
                 && H2Fields.SETTING_TYPE.get(statement).equals(SetTypes.DATABASE_EVENT_LISTENER)) {
             replace(running, session, () -> {
@@ -222,7 +232,11 @@ public final class CommandListener implements DatabaseEventListener {
             watchDefinition(session, RunningCommand.innermost());
             chooseStreams(session, RunningCommand.innermost());
             RunningCommand.innermost().alsoOnEnd(ConstraintIndexes.resolve(session, computed));
-            return computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update();
+            return switch (computed) {
+                case ExecuteImmediate _ -> runComputed(session, computed);
+                case RunScriptCommand _ -> ScriptFile.runInH2(session, computed, computed::update);
+                default -> computed.update();
+            };
         });
     }
 

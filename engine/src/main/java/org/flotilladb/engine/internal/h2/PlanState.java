@@ -49,6 +49,7 @@ public final class PlanState {
         if (survey.hasLateQuery || survey.hasLateRecursion) {
             running.plansLate = true;
             running.readsHistory |= CommandTree.any(statement, StatementEffects::readsHistoryRows);
+            running.readsFilesLate = CommandTree.any(statement, TextFiles::areReadBy);
             running.locksLate = running.locksRows();
             running.alsoOnEnd(() -> adapt(running));
         } else if (!running.plansLate) {
@@ -102,6 +103,7 @@ public final class PlanState {
                 parts.subqueries().add((Expression) part);
             }
             sortLockedRows(part);
+            TextFiles.install(part);
             readsHistory |= StatementEffects.readsHistoryRows(part);
             hasMatch |= CancellableMatch.replaces(part);
             hasLateRecursion |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;

@@ -83,6 +83,8 @@ public final class RunningCommand {
     /** Whether H2 plans queries for it while it runs. */
     boolean plansLate;
 
+    /** Whether the queries that H2 plans while it runs may need the check of {@link TextFiles}. */
+    boolean readsFilesLate;
     /** Whether its plan may still have a function for the past that {@link CommandListener} has not passed on. */
     boolean readsHistory;
 

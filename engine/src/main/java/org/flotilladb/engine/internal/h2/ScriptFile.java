@@ -1,5 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.util.function.LongSupplier;
+import org.flotilladb.engine.keyspace.Causes;
+import org.flotilladb.base.DecodedText.UndecodableException;
+import org.flotilladb.base.DecodedText;
+import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.charset.Charset;
@@ -11,19 +17,22 @@ import org.h2.message.DbException;
 /** The statements in the file of RUNSCRIPT, which H2 opens, decrypts and splits. Used by one thread. */
 public final class ScriptFile implements AutoCloseable {
     private final Prepared command;
-    private final Charset charset;
+    private final DecodedText text;
     private final ScriptStatements reader;
 
     /** Opens the file of a statement for which {@link #canRead} is true. */
     public ScriptFile(SessionLocal session, String sql) {
-        session.getUser().checkAdmin();
         // Only a command may end with a semicolon.
-        command = CommandTree.first(session.prepareLocal(sql));
-        charset = (Charset) H2Fields.SCRIPT_CHARSET.get(command);
+        this(session, CommandTree.first(session.prepareLocal(sql)));
+    }
+
+    private ScriptFile(SessionLocal session, Prepared command) {
+        session.getUser().checkAdmin();
+        this.command = command;
         boolean isOpen = false;
         try {
-            H2Methods.OPEN_SCRIPT.call(command, ScriptDecoder.BYTES);
-            reader = new ScriptStatements(ScriptDecoder.decode((Reader) H2Fields.SCRIPT_READER.get(command), charset));
+            text = open();
+            reader = new ScriptStatements(text);
             isOpen = true;
         } catch (IOException e) {
             throw DbException.convertIOException(e, null);
@@ -31,6 +40,45 @@ public final class ScriptFile implements AutoCloseable {
             if (!isOpen) {
                 close();
             }
+        }
+    }
+
+    /** H2 offers the decrypted file only as characters. In ISO 8859-1, each of them is one byte. */
+    private DecodedText open() throws IOException {
+        H2Methods.OPEN_SCRIPT.call(command, StandardCharsets.ISO_8859_1);
+        Reader file = (Reader) H2Fields.SCRIPT_READER.get(command);
+        InputStream bytes = new InputStream() {
+            @Override
+            public int read() throws IOException {
+                return file.read();
+            }
+
+            @Override
+            public int read(byte[] buffer, int offset, int length) throws IOException {
+                char[] chars = new char[length];
+                int count = file.read(chars);
+                for (int i = 0; i < count; i++) {
+                    buffer[offset + i] = (byte) chars[i];
+                }
+                return count;
+            }
+        };
+        return DecodedText.of(bytes, (Charset) H2Fields.SCRIPT_CHARSET.get(command));
+    }
+
+    /** Lets H2 run a RUNSCRIPT itself, after a check of the file. H2 would store U+FFFD for bytes that are not in the encoding. */
+    static long runInH2(SessionLocal session, Prepared command, LongSupplier execution) {
+        Object named = H2Fields.SCRIPT_CHARSET.get(command);
+        try {
+            try (ScriptFile file = new ScriptFile(session, command)) {
+                while (file.next() != null) {
+                    session.checkCanceled();
+                }
+                H2Fields.SCRIPT_CHARSET.set(command, file.text.charset());
+            }
+            return execution.getAsLong();
+        } finally {
+            H2Fields.SCRIPT_CHARSET.set(command, named);
         }
     }
 
@@ -48,9 +96,12 @@ public final class ScriptFile implements AutoCloseable {
 
     /** Returns the next statement, or null at the end. */
     public String next() {
-        long line = reader.line();
-        String sql = reader.next();
-        return sql == null ? null : ScriptDecoder.check(sql, line, charset);
+        try {
+            return reader.next();
+        } catch (DbException e) {
+            UndecodableException cause = Causes.find(e, UndecodableException.class);
+            throw cause == null ? e : TextFiles.undecodable("the script", cause, "CHARSET 'windows-1252'");
+        }
     }
 
     @Override

@@ -31,11 +31,6 @@ public final class ScriptStatements {
         });
     }
 
-    /** The line in which the text of the next statement begins. */
-    long line() {
-        return line;
-    }
-
     /** Returns the next statement, or null at the end. */
     public String next() {
         String sql = reader.readStatement();

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump.syntax;
 
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -58,7 +59,7 @@ public enum DumpDialect {
     }
 
     /** Rejects a file that is not SQL of this dialect. */
-    public void check(SourceFile file) throws IOException {
+    void check(SourceFile file) throws IOException {
         String name = file.name();
         String start = new String(file.head().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
         if (start.startsWith("PGDMP") || start.startsWith("toc.dat")) {
@@ -66,6 +67,9 @@ public enum DumpDialect {
         }
         if (start.startsWith("SQLite format 3")) {
             throw new CliException(name + " is a database of SQLite; dump it with: sqlite3 " + name + " .dump");
+        }
+        if (start.indexOf(0) == 0 || start.indexOf(0) == 1) {
+            throw new CliException(name + " is not in UTF-8; " + EncodingOption.ADVICE);
         }
         DumpDialect found = recognize(start).orElse(this);
         // Some tools write the names of SQLite in backticks, as MySQL does.

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump.syntax;
 
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -27,6 +28,8 @@ final class DumpInput {
     private Charset charset = StandardCharsets.UTF_8;
     /** The name of the encoding if only its ASCII characters can be read, otherwise null. */
     private String unsupported;
+
+    private boolean hasFixedEncoding;
 
     DumpInput(InputStream in, int maxTokenBytes) throws IOException {
         this.in = in;
@@ -105,7 +108,7 @@ final class DumpInput {
     void append(int c) {
         if (unsupported != null && (c & 0x80) != 0) {
             throw new DumpException(
-                    line, "the encoding " + unsupported + " is not supported; create the dump in UTF-8");
+                    line, "the encoding " + unsupported + " of the dump is not known; " + EncodingOption.ADVICE);
         }
         if (tokenLength >= maxTokenBytes) {
             throw tooLarge(tokenLine);
@@ -133,6 +136,9 @@ final class DumpInput {
     }
 
     void append(String text) {
+        if (!charset.newEncoder().canEncode(text)) {
+            throw new DumpException(line, "a Unicode escape has no character in " + charset + "; create the dump in UTF-8");
+        }
         for (byte b : text.getBytes(charset)) {
             append(b);
         }
@@ -175,13 +181,21 @@ final class DumpInput {
         String text = tokenText();
         if (text == null) {
             throw new DumpException(
-                    tokenLine, "the text is not in " + charset + "; convert the dump first, for example with iconv");
+                    tokenLine, "the text is not in " + charset + "; " + EncodingOption.ADVICE);
         }
         return text;
     }
 
+    void fixEncoding(Charset encoding) {
+        charset = encoding;
+        hasFixedEncoding = true;
+    }
+
     /** Sets the encoding by its name in the dialect. */
     void encoding(String name, DumpDialect dialect) {
+        if (hasFixedEncoding) {
+            return;
+        }
         String key = name.toLowerCase(Locale.ROOT).replaceAll("[-_]", "");
         String javaName = switch (key) {
             case "utf8", "utf8mb3", "utf8mb4", "unicode", "sqlascii", "ascii", "binary", "default" -> "UTF-8";

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump.syntax;
 
+import java.nio.charset.Charset;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -88,6 +89,10 @@ public final class DumpReader {
         input = new DumpInput(in, maxRowBytes);
         tokenizer = new DumpTokenizer(input, dialect);
         variables.putAll(Map.of("SQL_MODE", "", "CHARACTER_SET_CLIENT", "utf8", "TIME_ZONE", "UTC"));
+    }
+
+    void fixEncoding(Charset encoding) {
+        input.fixEncoding(encoding);
     }
 
     /** Returns the next statement, or null at the end. Skips the remaining rows of the previous statement. */

@@ -387,8 +387,8 @@ final class DumpTokenizer {
     }
 
     private DumpToken string() {
-        String text = dialect == POSTGRESQL ? in.requireTokenText() : in.tokenText();
-        return literal(DumpValue.ofText(text, text == null || dialect == MYSQL ? in.tokenBytes() : null));
+        String text = dialect == MYSQL ? in.tokenText() : in.requireTokenText();
+        return literal(DumpValue.ofText(text, dialect == MYSQL ? in.tokenBytes() : null));
     }
 
     private DumpToken literal(DumpValue value) {

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import org.flotilladb.server.cli.common.EncodingOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.server.cli.common.UsageException;
@@ -10,7 +11,7 @@ public final class ReadOptions {
     @Option(names = "--format", paramLabel = "NAME", description = "csv, tsv or jsonl.")
     FileFormat format;
 
-    @Option(names = "--encoding", paramLabel = "NAME", description = "For example UTF-8, windows-1251 or Shift_JIS.")
+    @Option(names = "--encoding", paramLabel = "NAME", description = EncodingOption.DESCRIPTION)
     String encoding;
 
     @Option(names = "--separator", paramLabel = "CHAR", description = "The character between fields, or tab.")

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import org.flotilladb.server.cli.common.EncodingOption;
+import org.flotilladb.base.DecodedText;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PushbackReader;
@@ -53,8 +55,11 @@ public final class RowFile {
             throw new UsageException("--sheet is for .xlsx workbooks, and this file is none");
         }
         rejectOtherFormats();
-        this.charset = TextEncoding.of(file, options.encoding);
-        String sample = sample();
+        String sample;
+        try (DecodedText in = text()) {
+            this.charset = in.charset();
+            sample = sample(in);
+        }
         String start = sample.stripLeading();
         if (start.isEmpty()) {
             throw new CliException("the file is empty");
@@ -78,24 +83,17 @@ public final class RowFile {
         }
     }
 
-    private String sample() throws IOException {
+    private static String sample(Reader in) throws IOException {
         CharBuffer sample = CharBuffer.allocate(SAMPLE_CHARS);
-        try (Reader in = text()) {
-            int count = 0;
-            while (count >= 0 && sample.hasRemaining()) {
-                count = in.read(sample);
-            }
+        int count = 0;
+        while (count >= 0 && sample.hasRemaining()) {
+            count = in.read(sample);
         }
         return sample.flip().toString();
     }
 
-    private Reader text() throws IOException {
-        PushbackReader in = new PushbackReader(new InputStreamReader(file.open(), charset.newDecoder()));
-        int first = in.read();
-        if (first >= 0 && first != '\ufeff') {
-            in.unread(first);
-        }
-        return in;
+    private DecodedText text() throws IOException {
+        return file.text(EncodingOption.parse(options.encoding));
     }
 
     public RowSource open() throws IOException {
@@ -136,8 +134,7 @@ public final class RowFile {
         }
         String text = (layout == null ? "JSON" : "CSV")
                 + (file.isCompressed() ? ", gzip, " : ", ")
-                + charset
-                + (options.encoding == null && charset.equals(TextEncoding.WESTERN) ? " (assumed)" : "");
+                + charset;
         if (layout == null) {
             return text;
         }

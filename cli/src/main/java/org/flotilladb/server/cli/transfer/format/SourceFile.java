@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import org.flotilladb.base.DecodedText;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.FileInputStream;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
-import org.flotilladb.base.TextEncodings;
 import org.flotilladb.server.cli.common.CliException;
 
 /** The bytes of a file, which can be read repeatedly. Decompresses gzip. */
@@ -84,19 +84,21 @@ public final class SourceFile implements Closeable {
         return file;
     }
 
-    /** Null unless the first bytes show it. */
-    Charset markedEncoding() throws IOException {
-        return TextEncodings.marked(head().getBytes(StandardCharsets.ISO_8859_1));
+    /** @param named the encoding unless the file has a byte order mark; null for UTF-8 */
+    public DecodedText text(Charset named) throws IOException {
+        InputStream bytes = open();
+        try {
+            return DecodedText.of(bytes, named);
+        } catch (IOException e) {
+            bytes.close();
+            throw e;
+        }
     }
 
-    /** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
-    public SourceFile withAsciiBytes() throws IOException {
-        Charset marked = markedEncoding();
-        if (marked == null || marked.equals(StandardCharsets.UTF_8)) {
-            return this;
-        }
+    /** Returns a temporary copy of the text in UTF-8. */
+    public SourceFile inUtf8(Charset named) throws IOException {
         Path copy = temporary();
-        try (Reader in = new InputStreamReader(open(), marked.newDecoder());
+        try (Reader in = text(named);
                 Writer out = Files.newBufferedWriter(copy)) {
             in.transferTo(out);
         }

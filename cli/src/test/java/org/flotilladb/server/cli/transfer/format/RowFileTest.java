@@ -94,8 +94,8 @@ class RowFileTest {
     }
 
     private static byte[] encoded(String text, Random random) throws IOException {
-        String charset = any(random, List.of("UTF-8", "UTF-16LE", "UTF-16BE", "windows-1252"));
-        byte[] bytes = (charset.startsWith("UTF") && random.nextBoolean() ? '\ufeff' + text : text).getBytes(charset);
+        String charset = any(random, List.of("UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE"));
+        byte[] bytes = (charset.equals("UTF-8") && random.nextBoolean() ? text : '\ufeff' + text).getBytes(charset);
         if (random.nextInt(4) > 0) {
             return bytes;
         }
@@ -135,8 +135,6 @@ class RowFileTest {
         assertRejected("t.csv", "a,b\n1,2\n3,\"x\"y\n", "line 3, field 2: text follows the closing quote");
         assertRejected("t.csv", "a,b\n1,2\n1,2\n3,4,5\n", "line 4: the row has 3 fields, but the header has 2");
         assertRejected("t.csv", "a,b\n1,2,3\n4,5,6\n\n7,8,9\n", "line 2: the row has 3 fields");
-        assertRejected("t.csv", "a\n\u00c3\u00a9\n\u00e9\n", "line 3 has bytes that are not UTF-8");
-        assertRejected("t.csv", "a\n\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0\n", "--encoding windows-1251");
         assertRejected("t.csv", " \n", "the file is empty");
         assertRejected("t.xlsx", "PK\3\4", "is cut off or damaged");
         assertRejected("t.parquet", "PAR1\u0015", "does not read or write Parquet");
