@@ -64,7 +64,6 @@
     <jimfs.version>1.3.2</jimfs.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.7.1</jline.version>
-    <fastcsv.version>4.4.1</fastcsv.version>
     <woodstox.version>7.4.0</woodstox.version>
     <jackson.version>3.3.1</jackson.version>
     <uplot.version>1.6.30</uplot.version>
@@ -141,7 +140,6 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
-      <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>com.fasterxml.woodstox</groupId><artifactId>woodstox-core</artifactId><version>${woodstox.version}</version></dependency>
       <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.factory;
 
+import java.util.function.Supplier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -45,5 +46,14 @@ public final class LobValues {
      */
     public static ValueClob clob(Reader in, long length) throws IOException {
         return SpooledLob.clob(in, length);
+    }
+
+    /**
+     * Returns a parameter for {@code setObject} that opens the source whenever it is read, and so needs no copy.
+     *
+     * @param characters those of a CLOB, whose source is in UTF-8; -1 for a BLOB
+     */
+    public static Object parameter(Supplier<InputStream> source, long sizeBytes, long characters) {
+        return SpooledLob.ofSource(source::get, sizeBytes, characters);
     }
 }

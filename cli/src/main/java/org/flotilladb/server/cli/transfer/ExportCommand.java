@@ -74,6 +74,9 @@ public final class ExportCommand implements Callable<Integer> {
     @Option(names = "--verbatim", description = "Write no apostrophe before text that looks like a formula.")
     private boolean verbatim;
 
+    @Option(names = "--accept-losses", description = "Write the JSON value null even where it reads as NULL.")
+    private boolean acceptsLosses;
+
     @Option(names = "--overwrite", description = "Replace the file if it exists.")
     private boolean overwrite;
 
@@ -109,19 +112,16 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private String sql(Connection connection) throws SQLException {
-        return query != null ? query : "SELECT * FROM " + table(connection).sql();
+        return query != null ? query : table(connection).selectAll(connection);
     }
 
     private void export(Statement statement, String sql) throws IOException, SQLException {
         try (ResultSet result = statement.executeQuery(sql)) {
             ResultExport export = new ResultExport(result);
-            long rows = export(export);
-            System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
-            if (export.jsonNulls() > 0) {
-                System.err.println("Warning: the file has the JSON value null in "
-                        + Progress.counted(export.jsonNulls(), "place", "places")
-                        + " where an import reads it as NULL. CSV keeps both apart outside of arrays and rows.");
+            if (!acceptsLosses) {
+                export.refuseJsonNull();
             }
+            System.err.println("Exported " + Progress.counted(export(export), "row", "rows") + ".");
         }
     }
 

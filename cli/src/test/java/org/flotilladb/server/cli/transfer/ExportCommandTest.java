@@ -166,4 +166,25 @@ class ExportCommandTest extends TransferFixture {
             assertEquals(List.of(file), files.toList());
         }
     }
+
+    @Test
+    void tableWithoutRowsAndItsSynonymHaveAllColumns() throws Exception {
+        execute("CREATE TABLE t (id INT, tenant VARCHAR INVISIBLE, gone INT); ALTER TABLE t DROP COLUMN gone;"
+                + " CREATE SYNONYM other FOR t");
+        succeeds("export", directory.resolve("other.csv"));
+        assertEquals("ID,TENANT\n", Files.readString(directory.resolve("other.csv")));
+        for (String name : List.of("t.csv", "t.jsonl")) {
+            succeeds("export", directory.resolve(name));
+            succeeds("import", directory.resolve(name));
+        }
+    }
+
+    @Test
+    void jsonNullIsNotWrittenAsNullUnlessTheUserAcceptsIt() throws Exception {
+        execute("CREATE TABLE t (j JSON); INSERT INTO t VALUES JSON 'null', NULL");
+        Path file = directory.resolve("t.jsonl");
+        assertContains(run("export", file).err(), "use CSV, or add --accept-losses");
+        succeeds("export", file, "--accept-losses");
+        assertRoundTrip("csv", "csv");
+    }
 }

@@ -270,4 +270,13 @@ class ImportCommandTest extends TransferFixture {
             assertEquals(List.of(town.getValue()), rows("SELECT * FROM OLD TABLE (DELETE FROM t)"));
         }
     }
+
+    @Test
+    void valueThatTheTableWouldComputeOtherwiseIsRejected() throws Exception {
+        execute("CREATE TABLE t (total NUMERIC(9, 2) AS (price * factor / n), n INT, price NUMERIC(9, 2), factor INT DEFAULT 2)");
+        Path file = file("t.csv", "total,n,price\n5,1,2.5\n,1,3\n7,1,4\n1,0,1\n");
+        importFails(file, "line 4, column TOTAL: the table computes another value");
+        assertEquals(3, run("import", file, "--errors", directory + "/errors.csv").code());
+        assertEquals(List.of("5.00", "6.00"), rows("SELECT total FROM t"));
+    }
 }

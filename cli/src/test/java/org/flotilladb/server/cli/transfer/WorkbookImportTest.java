@@ -100,12 +100,11 @@ class WorkbookImportTest extends TransferFixture {
                                 "007_x000D_",
                                 "<c t='b'><v>1</v></c>",
                                 "<c><f>1+1</f><v>1234567890123456789</v></c>")
-                        + row(6, "<c r='E6'><v>1.234</v></c>", "<c/>", "n/a", "<c/>", "<c><f>1+1</f></c>"));
+                        + row(6, "<c r='E6'><v>1.234</v></c>", "<c/>", "n/a"));
         String out = succeeds("import", file, "--null", "n/a").out();
         assertContains(out, "workbook, sheet 'S2', header in line 3, 2 rows");
         assertContains(out, "their empty cells are NULL: 'A4:A6' and 1 more");
         assertContains(out, "Line 1 is skipped: 'Report'");
-        assertContains(out, "Formulas without a stored result are NULL, first in line 6");
         assertEquals(
                 List.of(
                         "2024-01-31|2024-01-31 12:00:00|18:00:00|01234|0.300|36:00:00|007\r|TRUE|1234567890123456789",
@@ -180,11 +179,25 @@ class WorkbookImportTest extends TransferFixture {
     @Test
     void emptyTextOfAFormulaIsAResultIfAProgramHasSavedIt() throws Exception {
         String sheet = row(1, "a", "b") + row(2, "x", "<c t='str'><f>T(1)</f><v></v></c>");
-        assertContains(succeeds("import", workbook(sheet), "--dry-run").out(), "without a stored result");
+        importFails(workbook(sheet), "line 2, column 'b' has a formula without a stored result");
         properties = "<fileVersion appName='xl'/>";
-        String out = succeeds("import", workbook(sheet + row(3, "y", "<c><f>1</f></c>")), "--dry-run")
-                .out();
-        assertContains(out, "without a stored result are NULL, first in line 3");
+        succeeds("import", workbook(sheet));
+    }
+
+    @Test
+    void formulaWithoutAResultIsNeitherNullNorZero() throws Exception {
+        properties = "<fileVersion appName='xl'/><calcPr fullCalcOnLoad='1'/>";
+        String rows = row(1, "a", "b") + row(2, "x", "<c><f>1+1</f><v>2</v></c>");
+        for (String stored : List.of("", "<v/>", "<v>0</v>")) {
+            String formula = "<c><f>1+1</f>" + stored + "</c>";
+            importFails(workbook(rows + row(3, "y", formula)), "line 3, column 'b' has a formula without");
+            importFails(workbook(rows + row(3, formula)), "line 3, column 'a' has a formula without");
+            importFails(workbook(row(1, "a", formula) + row(2, "x", "y")), "the header in line 1 has a formula");
+        }
+        Path file = workbook(rows + row(3, "y", "<c><f>1+1</f></c>"));
+        assertEquals(3, run("import", file, "--errors", directory + "/errors.csv").code());
+        succeeds("import", file, "--skip-column", "b");
+        assertEquals(List.of("x|2", "x|null", "y|null"), rows("TABLE t"));
     }
 
     @Test

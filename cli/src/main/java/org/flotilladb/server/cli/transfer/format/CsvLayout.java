@@ -91,10 +91,13 @@ record CsvLayout(char separator, long firstLine) {
         private int width = 1;
 
         private int rowsOfWidth;
+        /** Whether the quotes confirm the separator. Values of many lines can give another one more rows. */
+        private final boolean isConfirmed;
 
         Trial(CsvLayout layout, String sample, boolean isWhole, ReadOptions options) {
             this.layout = layout;
-            try (CsvRows in = new CsvRows(new StringReader(sample), layout, options)) {
+            CsvRows in = new CsvRows(new StringReader(sample), layout, options, false);
+            try (in) {
                 for (SourceRow row = in.nextLine(); row != null && rows.size() < SAMPLE_ROWS; row = in.nextLine()) {
                     rows.add(row);
                 }
@@ -114,10 +117,11 @@ record CsvLayout(char separator, long firstLine) {
                     rowsOfWidth = count;
                 }
             });
+            isConfirmed = in.hasOnlyProperQuotes() && counts.size() == 1;
         }
 
         int score() {
-            return width > 1 ? rowsOfWidth : 0;
+            return width > 1 ? rowsOfWidth + (isConfirmed ? SAMPLE_ROWS : 0) : 0;
         }
     }
 

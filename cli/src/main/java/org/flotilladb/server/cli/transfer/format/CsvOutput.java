@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import java.nio.CharBuffer;
+import java.io.StringReader;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -8,6 +10,8 @@ import java.io.Writer;
 public final class CsvOutput {
     /** All separators that import detects, so that it cannot choose a wrong one. */
     private static final String NEEDS_QUOTES = ",;|\t\"\r\n";
+
+    private static final int PART_CHARS = 1024;
 
     private final Writer out;
     private final char separator;
@@ -24,28 +28,34 @@ public final class CsvOutput {
     /** Writes a text of a user, or NULL. */
     public void text(String text) throws IOException {
         if (text != null && guardsFormulas && CsvText.needsApostrophe(text)) {
-            text(text, null);
+            text("", new StringReader(text));
         } else {
             value(text);
         }
     }
 
-    /**
-     * Writes a text in quotes.
-     *
-     * @param rest the characters after {@code start}, or null
-     */
-    public void text(String start, Reader rest) throws IOException {
+    /** Writes a text of any length in quotes, after a prefix that needs no escapes. */
+    public void text(String prefix, Reader text) throws IOException {
         begin(true);
-        out.write(guardsFormulas && CsvText.needsApostrophe(start) ? "\"'" : "\"");
-        out.write(start.replace("\"", "\"\""));
-        if (rest != null) {
-            char[] buffer = new char[8192];
-            for (int count = rest.read(buffer); count >= 0; count = rest.read(buffer)) {
-                out.write(new String(buffer, 0, count).replace("\"", "\"\""));
-            }
+        CharBuffer part = CharBuffer.allocate(PART_CHARS).put(prefix);
+        boolean hasMore = fill(part, text);
+        out.write(guardsFormulas && CsvText.needsApostrophe(part.toString()) ? "\"'" : "\"");
+        out.write(part.toString().replace("\"", "\"\""));
+        while (hasMore) {
+            hasMore = fill(part.clear(), text);
+            out.write(part.toString().replace("\"", "\"\""));
         }
         out.write('"');
+    }
+
+    /** Leaves the buffer ready to be read, and returns false at the end of the text. */
+    private static boolean fill(CharBuffer part, Reader text) throws IOException {
+        int count = 0;
+        while (count >= 0 && part.hasRemaining()) {
+            count = text.read(part);
+        }
+        part.flip();
+        return count >= 0;
     }
 
     /** Writes a value that cannot be a formula, such as a negative number, or NULL. */

@@ -1,10 +1,9 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import de.siegmar.fastcsv.reader.CsvCallbackHandler;
-import de.siegmar.fastcsv.reader.CsvParseException;
-import de.siegmar.fastcsv.reader.CsvReader;
-import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
-import de.siegmar.fastcsv.reader.RecordType;
+import org.flotilladb.server.cli.transfer.format.CsvFields.Form;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.Set;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -15,40 +14,30 @@ import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.server.cli.common.CliException;
 
-/** Reads the rows of a CSV file. FastCSV splits the fields. Used by one thread at a time. */
+/** Reads the rows of a CSV file. Used by one thread at a time. */
 final class CsvRows implements RowSource {
-    /** Unicode reserves these code points for the internal use of programs. */
-    private static final char NO_QUOTE = '\ufdd0';
-
-    private static final String END_MARK = "\ufdd1\ufdd2";
-
+    private final Reader text;
     private final CsvLayout layout;
     private final ReadOptions options;
-    private final Fields fields = new Fields();
-    private final CsvReader<SourceRow> reader;
-    private final Iterator<SourceRow> lines;
-
+    private final CsvFields fields;
+    private final RowBuffer buffer;
+    private final Set<Form> forms = EnumSet.noneOf(Form.class);
+    private final List<String> values = new ArrayList<>();
+    private long line;
+    private boolean isEmpty;
+    private boolean isHeader;
     private List<String> names;
     private int requiredFields;
     private final SkippedLines skipped = new SkippedLines();
     private long firstTrimmedLine;
     private long firstUnguardedLine;
 
-    CsvRows(Reader text, CsvLayout layout, ReadOptions options) {
+    CsvRows(Reader text, CsvLayout layout, ReadOptions options, boolean keepsLongValues) {
+        this.text = text;
         this.layout = layout;
         this.options = options;
-        this.reader = CsvReader.builder()
-                .fieldSeparator(layout.separator())
-                .quoteCharacter(options.noQuotes ? NO_QUOTE : '"')
-                // This also selects FastCSV's relaxed parser. The strict one of version 4 joins two rows if a value in
-                // quotes ends with a carriage return.
-                .trimWhitespacesAroundQuotes(true)
-                .skipEmptyLines(false)
-                .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
-                .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
-                .maxBufferSize(SourceRow.MAX_LENGTH_CHARS + (1 << 16))
-                .build(fields, new WithEndMark(text));
-        this.lines = reader.iterator();
+        this.fields = new CsvFields(text, layout.separator(), !options.noQuotes);
+        this.buffer = new RowBuffer(keepsLongValues);
     }
 
     @Override
@@ -57,7 +46,7 @@ final class CsvRows implements RowSource {
             readHeader();
         }
         SourceRow row = nextLine();
-        while (row != null && fields.isEmpty) {
+        while (row != null && isEmpty) {
             row = nextLine();
         }
         if (row == null) {
@@ -71,15 +60,15 @@ final class CsvRows implements RowSource {
         if (count < requiredFields || (count > names.size() && CsvLayout.used(row) > names.size())) {
             String problem = "the row has " + count + (count == 1 ? " field" : " fields") + ", but the "
                     + (options.noHeader ? "first row" : "header") + " has " + names.size();
-            return new SourceRow(row.line(), row.values(), null, problem);
+            return new SourceRow(row.line(), row.values(), null, problem, row.longValues());
         }
         return row;
     }
 
     private void readHeader() throws IOException {
-        fields.isHeader = true;
+        isHeader = true;
         SourceRow header = nextLine();
-        fields.isHeader = false;
+        isHeader = false;
         names = RowSource.namesOf(header, layout.firstLine());
         requiredFields = CsvLayout.used(header);
         firstTrimmedLine = 0;
@@ -87,42 +76,90 @@ final class CsvRows implements RowSource {
 
     /** Returns the next row from the first line of the layout on, also if it is empty. */
     SourceRow nextLine() throws IOException {
-        try {
-            while (lines.hasNext()) {
-                SourceRow row = lines.next();
-                String last = row.values()[row.values().length - 1];
-                if (last != null && last.endsWith(END_MARK)) {
-                    if (row.values().length == 1 && last.equals(END_MARK)) {
-                        return null;
-                    }
-                    throw new CliException("line " + row.line() + ", field " + row.values().length
-                            + ": the quote is never closed; close it, or use --no-quotes");
-                }
-                if (row.line() >= layout.firstLine()) {
-                    return row;
-                }
-                skipped.add(row, layout.separator());
+        while (!fields.hasEnded()) {
+            SourceRow row = readRow();
+            if (row.line() >= layout.firstLine()) {
+                return row;
             }
-            return null;
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        } catch (CsvParseException e) {
-            throw explained(e);
+            skipped.add(row, layout.separator());
         }
+        return null;
     }
 
-    private CliException explained(CsvParseException e) {
-        Throwable cause = e.getCause() == null ? e : e.getCause();
-        if (cause instanceof CliException known) {
-            return known;
-        }
-        if (String.valueOf(cause.getMessage()).contains("buffer size")) {
-            return SourceRow.tooLong(fields.line);
-        }
+    private SourceRow readRow() throws IOException {
+        line = fields.line();
+        isEmpty = true;
+        values.clear();
+        buffer.beginRow(line);
+        do {
+            if (values.size() == SourceRow.MAX_COLUMNS) {
+                throw SourceRow.tooWide(line);
+            }
+            Form form = fields.readField(buffer);
+            forms.add(form);
+            values.add(
+                    switch (form) {
+                        case PLAIN, STRAY_QUOTE -> plain(buffer.endValue(values.size()));
+                        case QUOTED -> quoted(buffer.endValue(values.size()));
+                        case UNCLOSED -> throw malformed("the quote is never closed; close it");
+                        case MALFORMED ->
+                            throw malformed("text follows the closing quote; write a quote within a value twice");
+                    });
+        } while (fields.readSeparator());
+        return new SourceRow(line, values.toArray(String[]::new), null, null, buffer.longValues());
+    }
+
+    private CliException malformed(String advice) {
         return new CliException(
-                "line " + fields.line + ", field " + (fields.count + 1) + ": text follows the closing quote; write"
-                        + " a quote within a value twice, or use --no-quotes",
-                e);
+                "line " + line + ", field " + (values.size() + 1) + ": " + advice + ", or use --no-quotes");
+    }
+
+    private boolean isLong() {
+        return buffer.longValues().containsKey(values.size());
+    }
+
+    private String quoted(String value) {
+        isEmpty = false;
+        if (options.verbatim || !CsvText.hasApostrophe(value)) {
+            return unlessNull(value);
+        }
+        firstUnguardedLine = firstUnguardedLine == 0 ? line : firstUnguardedLine;
+        if (isLong()) {
+            buffer.longValues().compute(values.size(), (_, whole) -> whole.after(1));
+        }
+        return value.substring(1);
+    }
+
+    private String plain(String value) {
+        if (isLong()) {
+            isEmpty = false;
+            return value;
+        }
+        int start = 0;
+        int end = value.length();
+        while (start < end && CsvText.isBlank(value.charAt(start))) {
+            start++;
+        }
+        while (start < end && CsvText.isBlank(value.charAt(end - 1))) {
+            end--;
+        }
+        isEmpty &= start == end;
+        String kept = options.verbatim ? value : value.substring(start, end);
+        if (kept.length() < value.length() && start < end && firstTrimmedLine == 0) {
+            firstTrimmedLine = line;
+        }
+        return kept.isEmpty() || kept.equals(CsvText.NULL) ? null : unlessNull(kept);
+    }
+
+    private String unlessNull(String value) {
+        return !isHeader && options.nullTexts.contains(value) ? null : value;
+    }
+
+    /** Whether the fields so far have quotes, and each quote stands where RFC 4180 has one. The text may be the start of a file. */
+    boolean hasOnlyProperQuotes() {
+        return (forms.contains(Form.QUOTED) || forms.contains(Form.UNCLOSED))
+                && !forms.contains(Form.STRAY_QUOTE)
+                && !forms.contains(Form.MALFORMED);
     }
 
     @Override
@@ -146,124 +183,6 @@ final class CsvRows implements RowSource {
 
     @Override
     public void close() throws IOException {
-        reader.close();
-    }
-
-    /** Collects the fields of a row. FastCSV's own rows do not tell an empty field from an empty text in quotes. */
-    private final class Fields extends CsvCallbackHandler<SourceRow> {
-        private String[] values = new String[16];
-        private int count;
-        private int lengthChars;
-        private long line;
-        private boolean isEmpty;
-        private boolean isHeader;
-
-        @Override
-        protected void beginRecord(long startingLine) {
-            line = startingLine;
-            count = 0;
-            lengthChars = 0;
-            isEmpty = true;
-        }
-
-        @Override
-        protected void addField(char[] buffer, int offset, int length, boolean isQuoted) {
-            lengthChars += length;
-            if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
-                throw SourceRow.tooLong(line);
-            }
-            if (count == SourceRow.MAX_COLUMNS) {
-                throw SourceRow.tooWide(line);
-            }
-            if (count == values.length) {
-                values = Arrays.copyOf(values, 2 * count);
-            }
-            values[count++] = isQuoted ? quoted(new String(buffer, offset, length)) : plain(buffer, offset, length);
-        }
-
-        private String quoted(String text) {
-            isEmpty = false;
-            if (!options.verbatim && text.startsWith("'") && CsvText.needsApostrophe(text)) {
-                firstUnguardedLine = firstUnguardedLine == 0 ? line : firstUnguardedLine;
-                return text.substring(1);
-            }
-            return unlessNull(text);
-        }
-
-        private String plain(char[] buffer, int offset, int length) {
-            int start = offset;
-            int end = offset + length;
-            while (start < end && CsvText.isBlank(buffer[start])) {
-                start++;
-            }
-            while (start < end && CsvText.isBlank(buffer[end - 1])) {
-                end--;
-            }
-            isEmpty &= start == end;
-            if (options.verbatim) {
-                start = offset;
-                end = offset + length;
-            } else if (end - start < length && start < end && firstTrimmedLine == 0) {
-                firstTrimmedLine = line;
-            }
-            String text = start == end ? null : new String(buffer, start, end - start);
-            return text == null || text.equals(CsvText.NULL) ? null : unlessNull(text);
-        }
-
-        private String unlessNull(String text) {
-            return !isHeader && options.nullTexts.contains(text) ? null : text;
-        }
-
-        @Override
-        protected void setEmpty() {
-            values[0] = null;
-            count = 1;
-        }
-
-        @Override
-        protected void setComment(char[] buffer, int offset, int length) {
-            throw new IllegalStateException("comments are switched off");
-        }
-
-        @Override
-        protected RecordType getRecordType() {
-            return RecordType.DATA;
-        }
-
-        @Override
-        protected int getFieldCount() {
-            return count;
-        }
-
-        @Override
-        protected SourceRow buildRecord() {
-            return new SourceRow(line, Arrays.copyOf(values, Math.max(1, count)), null, null);
-        }
-    }
-
-    /**
-     * Adds a last line. FastCSV reads the rest of a file as one value after a quote that is never closed, and this value
-     * then contains the line.
-     */
-    private static final class WithEndMark extends Reader {
-        private final Reader text;
-        private final Reader mark = new StringReader("\n" + END_MARK);
-        private boolean hasEnded;
-
-        WithEndMark(Reader text) {
-            this.text = text;
-        }
-
-        @Override
-        public int read(char[] buffer, int offset, int length) throws IOException {
-            int count = hasEnded ? -1 : text.read(buffer, offset, length);
-            hasEnded = count < 0;
-            return hasEnded ? mark.read(buffer, offset, length) : count;
-        }
-
-        @Override
-        public void close() throws IOException {
-            text.close();
-        }
+        text.close();
     }
 }

@@ -5,6 +5,9 @@ public final class CsvText {
     /** NULL as PostgreSQL and MySQL write it. Export needs it for a row of only NULLs, which would be an empty row. */
     public static final String NULL = "\\N";
 
+    /** The start of a long text must decide. So a text with this many apostrophes gets another one, whatever follows them. */
+    private static final int MAX_APOSTROPHES = 100;
+
     private CsvText() {}
 
     /**
@@ -16,7 +19,12 @@ public final class CsvText {
         while (i < text.length() && text.charAt(i) == '\'') {
             i++;
         }
-        return i < text.length() && "=+-@\t\r".indexOf(text.charAt(i)) >= 0;
+        return i >= MAX_APOSTROPHES || (i < text.length() && "=+-@\t\r".indexOf(text.charAt(i)) >= 0);
+    }
+
+    /** Whether the first character of a field is such an apostrophe. */
+    static boolean hasApostrophe(String field) {
+        return field.startsWith("'") && needsApostrophe(field.substring(1));
     }
 
     /** Whether import removes this character at the ends of a field without quotes. */

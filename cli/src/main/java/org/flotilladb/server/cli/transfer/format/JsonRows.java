@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import java.io.Writer;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -26,13 +27,13 @@ import tools.jackson.core.json.JsonReadFeature;
  * first form can continue after a syntax error. Used by one thread at a time.
  */
 public final class JsonRows implements RowSource {
-    private static final int MAX_DEPTH = 1000;
+    private static final int MAX_DEPTH = 100_000;
 
-    /** Numbers stay text here, so their length costs no time. */
+    /** Numbers stay text here, so their length costs no time. Strings are streamed. */
     private static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxStringLength(SourceRow.MAX_LENGTH_CHARS)
-                    .maxNumberLength(SourceRow.MAX_LENGTH_CHARS)
+                    .maxStringLength(Integer.MAX_VALUE)
+                    .maxNumberLength(SourceRow.MAX_HEAP_CHARS)
                     .maxNestingDepth(MAX_DEPTH)
                     .build())
             .streamWriteConstraints(
@@ -48,15 +49,15 @@ public final class JsonRows implements RowSource {
 
     private final List<String> names = new ArrayList<>();
     private final Map<String, Integer> columns = new HashMap<>();
-    private final char[] buffer = new char[1 << 14];
-    private int position;
-    private int limit;
-    private boolean followsCarriageReturn;
+    private final RowBuffer buffer;
+    private final LineReader lines;
     private long line;
 
-    JsonRows(Reader text, boolean hasObjectPerLine) {
+    JsonRows(Reader text, boolean hasObjectPerLine, boolean keepsLongValues) {
         this.text = text;
         this.whole = hasObjectPerLine ? null : JSON.createParser(ObjectReadContext.empty(), text);
+        this.lines = new LineReader(text);
+        this.buffer = new RowBuffer(keepsLongValues);
     }
 
     @Override
@@ -64,24 +65,29 @@ public final class JsonRows implements RowSource {
         if (whole != null) {
             return nextOfWhole();
         }
-        String source = readLine();
-        while (source != null && source.isBlank()) {
-            source = readLine();
-        }
-        if (source == null) {
-            return null;
-        }
-        String problem;
-        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), source)) {
-            SourceRow row = parser.nextToken() == JsonToken.START_OBJECT ? object(parser) : null;
-            if (row != null && parser.nextToken() == null) {
-                return row;
+        while (lines.nextLine()) {
+            line++;
+            String problem = "the line is not one JSON object";
+            try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), lines)) {
+                JsonToken first = parser.nextToken();
+                if (first == null) {
+                    continue;
+                }
+                SourceRow row = first == JsonToken.START_OBJECT ? object(parser) : null;
+                if (row != null && parser.nextToken() == null) {
+                    return row;
+                }
+            } catch (JacksonIOException e) {
+                throw e.getCause();
+            } catch (JacksonException e) {
+                problem = invalid(e);
             }
-            problem = "the line is not one JSON object";
-        } catch (JacksonException e) {
-            problem = invalid(e);
+            String source = lines.finishLine();
+            if (!source.isBlank()) {
+                return new SourceRow(line, new String[] {source}, null, problem);
+            }
         }
-        return new SourceRow(line, new String[] {source}, null, problem);
+        return null;
     }
 
     private SourceRow nextOfWhole() throws IOException {
@@ -113,11 +119,11 @@ public final class JsonRows implements RowSource {
                         : " at character " + e.getLocation().getColumnNr()) + ": " + SourceRow.printable(cause);
     }
 
-    private SourceRow object(JsonParser parser) {
+    private SourceRow object(JsonParser parser) throws IOException {
         String[] values = new String[names.size()];
         SourceRow.Kind[] kinds = new SourceRow.Kind[values.length];
         String problem = null;
-        int lengthChars = 0;
+        buffer.beginRow(line);
         for (String name = parser.nextName(); name != null; name = parser.nextName()) {
             int column = column(name);
             if (column >= values.length) {
@@ -128,13 +134,9 @@ public final class JsonRows implements RowSource {
                 problem = "the key " + SourceRow.shown(name) + " occurs twice";
             }
             kinds[column] = kind(parser.nextToken());
-            values[column] = value(parser, line);
-            lengthChars += values[column] == null ? 0 : values[column].length();
-            if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
-                throw SourceRow.tooLong(line);
-            }
+            values[column] = copyValue(parser, buffer) ? buffer.endValue(column) : null;
         }
-        return new SourceRow(line, values, kinds, problem);
+        return new SourceRow(line, values, kinds, problem, buffer.longValues());
     }
 
     private int column(String name) {
@@ -153,59 +155,36 @@ public final class JsonRows implements RowSource {
                 : token == JsonToken.VALUE_STRING ? SourceRow.Kind.STRING : SourceRow.Kind.LITERAL;
     }
 
-    private static String value(JsonParser parser, long line) {
-        JsonToken token = parser.currentToken();
-        return token.isStructStart() ? nested(parser, line) : token == JsonToken.VALUE_NULL ? null : parser.getString();
+    /** Returns false for null. */
+    private static boolean copyValue(JsonParser parser, Writer copy) {
+        if (parser.currentToken().isStructStart()) {
+            copyNested(parser, copy);
+        } else if (parser.currentToken() == JsonToken.VALUE_NULL) {
+            return false;
+        } else {
+            parser.readString(copy);
+        }
+        return true;
     }
 
     /** Copies numbers as text, because a double would lose digits. */
-    private static String nested(JsonParser parser, long line) {
-        StringWriter copy = new StringWriter();
+    private static void copyNested(JsonParser parser, Writer copy) {
         try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), copy)) {
             for (int depth = 0; ; parser.nextToken()) {
                 JsonToken token = parser.currentToken();
                 if (token.isNumeric()) {
                     out.writeNumber(parser.getString());
+                } else if (token == JsonToken.VALUE_STRING) {
+                    try (JsonStringWriter string = new JsonStringWriter(out)) {
+                        parser.readString(string);
+                    }
                 } else {
                     out.copyCurrentEvent(parser);
-                }
-                if (copy.getBuffer().length() > SourceRow.MAX_LENGTH_CHARS) {
-                    throw SourceRow.tooLong(line);
                 }
                 depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
                 if (depth == 0) {
                     break;
                 }
-            }
-        }
-        return copy.toString();
-    }
-
-    /** Unlike {@link java.io.BufferedReader#readLine}, this has a limit. */
-    private String readLine() throws IOException {
-        StringBuilder result = new StringBuilder();
-        line++;
-        while (true) {
-            if (position == limit) {
-                position = 0;
-                limit = Math.max(0, text.read(buffer));
-                if (limit == 0) {
-                    return result.isEmpty() ? null : result.toString();
-                }
-            }
-            position += followsCarriageReturn && buffer[position] == '\n' ? 1 : 0;
-            followsCarriageReturn = false;
-            int start = position;
-            while (position < limit && buffer[position] != '\n' && buffer[position] != '\r') {
-                position++;
-            }
-            result.append(buffer, start, position - start);
-            if (result.length() > SourceRow.MAX_LENGTH_CHARS) {
-                throw SourceRow.tooLong(line);
-            }
-            if (position < limit) {
-                followsCarriageReturn = buffer[position++] == '\r';
-                return result.toString();
             }
         }
     }
@@ -220,7 +199,8 @@ public final class JsonRows implements RowSource {
             }
             while (parser.nextToken() != JsonToken.END_ARRAY) {
                 kinds.add(kind(parser.currentToken()));
-                values.add(value(parser, 0));
+                StringWriter copy = new StringWriter();
+                values.add(copyValue(parser, copy) ? copy.toString() : null);
             }
             return parser.nextToken() != null
                     ? null

@@ -25,13 +25,11 @@ public final class ResultExport {
             .rootValueSeparator("")
             .build();
 
-    /** The start of a long text, which decides whether it looks like a formula. */
-    private static final int START_CHARS = 1024;
 
     private final ResultSet result;
     private final String[] names;
     private final ExportType[] types;
-    private long jsonNulls;
+    private boolean refusesJsonNull;
 
     public ResultExport(ResultSet result) throws SQLException {
         this.result = result;
@@ -78,9 +76,7 @@ public final class ResultExport {
                     if (text == null) {
                         out.value(null);
                     } else {
-                        char[] start = new char[START_CHARS];
-                        int count = Math.max(0, text.read(start));
-                        out.text((type == ExportType.BINARY ? "\\x" : "") + new String(start, 0, count), text);
+                        out.text(type == ExportType.BINARY ? "\\x" : "", text);
                     }
                 }
             }
@@ -151,7 +147,9 @@ public final class ResultExport {
                 if (text == null) {
                     json.writeNull();
                 } else {
-                    json.writeString(text, -1);
+                    try (Writer string = new JsonStringWriter(json)) {
+                        text.transferTo(string);
+                    }
                 }
             }
             return;
@@ -162,7 +160,10 @@ public final class ResultExport {
         } else if (type == ExportType.BOOLEAN) {
             json.writeBoolean(row.getBoolean(column));
         } else if (type == ExportType.JSON || (type == ExportType.NUMBER && isFinite(text))) {
-            jsonNulls += text.equals("null") ? 1 : 0;
+            if (refusesJsonNull && text.equals("null")) {
+                throw new CliException("a row has the JSON value null where the file cannot tell it from NULL. CSV keeps"
+                        + " both apart outside of arrays and rows; use CSV, or add --accept-losses");
+            }
             json.writeRawValue(text);
         } else {
             json.writeString(text);
@@ -204,9 +205,9 @@ public final class ResultExport {
         json.writeEndArray();
     }
 
-    /** The number of JSON values {@code null} that were written like NULL. */
-    public long jsonNulls() {
-        return jsonNulls;
+    /** Lets the export fail instead of writing the JSON value {@code null} like NULL. */
+    public void refuseJsonNull() {
+        refusesJsonNull = true;
     }
 
     private static Reader stream(ResultSet row, ExportType type, int column) throws SQLException {

@@ -61,13 +61,14 @@ public final class RowFile {
             sample = sample(in);
         }
         String start = sample.stripLeading();
-        if (start.isEmpty()) {
+        FileFormat format = options.format != null ? options.format : FileFormat.ofName(file.name());
+        // The JSON Lines of a table without rows are empty.
+        if (start.isEmpty() && format != FileFormat.JSONL) {
             throw new CliException("the file is empty");
         }
-        FileFormat format = options.format != null ? options.format : FileFormat.ofName(file.name());
         boolean isJson = format == null ? start.matches("(?s)(\\[\\s*)?\\{.*") : format == FileFormat.JSONL;
         this.layout = isJson ? null : CsvLayout.detect(sample, sample.length() < SAMPLE_CHARS, options);
-        String firstLine = start.lines().findFirst().orElseThrow().strip();
+        String firstLine = start.lines().findFirst().orElse("").strip();
         this.hasObjectPerLine = !firstLine.startsWith("[") && (!firstLine.startsWith("{") || firstLine.endsWith("}"));
     }
 
@@ -96,11 +97,20 @@ public final class RowFile {
         return file.text(EncodingOption.parse(options.encoding));
     }
 
+    /** For a pass that needs only the start and the length of each {@link LongValue}. */
+    public RowSource inspect() throws IOException {
+        return open(false);
+    }
+
     public RowSource open() throws IOException {
+        return open(true);
+    }
+
+    private RowSource open(boolean keepsLongValues) throws IOException {
         if (sheet != null) {
             return new SheetRows(new WorkbookFile(file), sheet, options);
         }
-        return layout == null ? new JsonRows(text(), hasObjectPerLine) : new CsvRows(text(), layout, options);
+        return layout == null ? new JsonRows(text(), hasObjectPerLine, keepsLongValues) : new CsvRows(text(), layout, options, keepsLongValues);
     }
 
     public SourceFile source() {

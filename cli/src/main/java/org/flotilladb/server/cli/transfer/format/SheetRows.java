@@ -32,7 +32,6 @@ final class SheetRows implements RowSource {
 
     private List<String> names = List.of();
     private long line;
-    private long firstEmptyFormulaLine;
     private long mergedCount;
     private String firstMerged;
 
@@ -112,6 +111,9 @@ final class SheetRows implements RowSource {
         if (names.isEmpty() && !options.noHeader) {
             SourceRow header = nextLine();
             names = RowSource.namesOf(header == null || header.line() != firstLine ? null : header, firstLine);
+            if (Arrays.asList(header.kinds()).contains(SourceRow.Kind.UNCALCULATED)) {
+                throw new CliException("the header in line " + firstLine + " has " + SourceRow.UNCALCULATED_ADVICE);
+            }
         }
         SourceRow row = nextLine();
         if (row == null) {
@@ -122,7 +124,11 @@ final class SheetRows implements RowSource {
             names = new ArrayList<>(names);
             names.addAll(Collections.nCopies(row.values().length - names.size(), null));
         }
-        Arrays.asList(row.values()).replaceAll(value -> options.nullTexts.contains(value) ? null : value);
+        for (int i = 0; i < row.values().length; i++) {
+            if (row.kind(i) != SourceRow.Kind.UNCALCULATED && options.nullTexts.contains(row.value(i))) {
+                row.values()[i] = null;
+            }
+        }
         return row;
     }
 
@@ -172,8 +178,8 @@ final class SheetRows implements RowSource {
             lengthChars += cell.value().length();
             if (column >= SourceRow.MAX_COLUMNS) {
                 throw SourceRow.tooWide(line);
-            } else if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
-                throw SourceRow.tooLong(line);
+            } else if (lengthChars > SourceRow.MAX_HEAP_CHARS) {
+                throw new XMLStreamException("the row has more than " + SourceRow.MAX_HEAP_CHARS + " characters");
             } else if (values[column] != null) {
                 throw new XMLStreamException("column " + (column + 1) + " has two values");
             }
@@ -216,15 +222,10 @@ final class SheetRows implements RowSource {
                 default -> {}
             }
         }
-        if (stored != null && !stored.isEmpty()) {
-            return workbook.cell(type, style, stored);
+        if (hasFormula && !workbook.isResult(type, stored)) {
+            return new CellText("=", SourceRow.Kind.UNCALCULATED);
         }
-        // An empty result is an empty text, except from libraries, which write it for each formula.
-        boolean isEmptyText = stored != null && !type.equals("n") && workbook.isCalculated();
-        if (hasFormula && !isEmptyText && firstEmptyFormulaLine == 0) {
-            firstEmptyFormulaLine = line;
-        }
-        return null;
+        return stored == null || stored.isEmpty() ? null : workbook.cell(type, style, stored);
     }
 
     @Override
@@ -235,10 +236,6 @@ final class SheetRows implements RowSource {
     @Override
     public List<String> notes() {
         List<String> notes = skipped.notes();
-        if (firstEmptyFormulaLine > 0) {
-            notes.add("Formulas without a stored result are NULL, first in line " + firstEmptyFormulaLine
-                    + ". A spreadsheet program stores the results when it saves the file.");
-        }
         if (mergedCount > 0) {
             notes.add("Merged cells have their value only in the first cell, and their empty cells are NULL: "
                     + SourceRow.shown(firstMerged) + (mergedCount > 1 ? " and " + (mergedCount - 1) + " more" : "")

@@ -30,6 +30,7 @@ final class WorkbookFile implements Closeable {
     private final List<CellFormat> styles = new ArrayList<>();
     private final WorkbookCalendar calendar;
     private String program = "";
+    private boolean awaitsCalculation;
     private long keptBytes;
 
     WorkbookFile(SourceFile file) throws IOException {
@@ -111,6 +112,7 @@ final class WorkbookFile implements Closeable {
         for (WorkbookPart in = kept(MAIN_PART); in.nextChild(1); ) {
             switch (in.name()) {
                 case "fileVersion" -> program = in.attribute("appName", "");
+                case "calcPr" -> awaitsCalculation = CellText.truth(in.attribute("fullCalcOnLoad", "0"));
                 case "workbookPr" -> {
                     is1904 = CellText.truth(in.attribute("date1904", "0"));
                     isIso = !CellText.truth(in.attribute("dateCompatibility", "1"));
@@ -150,9 +152,15 @@ final class WorkbookFile implements Closeable {
         return sheets;
     }
 
-    /** Whether a spreadsheet program has saved the workbook. A library does not calculate formulas. */
-    boolean isCalculated() {
-        return !program.isEmpty();
+    /**
+     * Whether the stored value of a formula is its result. A library does not calculate. It stores nothing, an empty text or 0, and may ask
+     * the spreadsheet program to calculate the workbook when it opens it.
+     */
+    boolean isResult(String type, String stored) {
+        if (stored == null || stored.isEmpty()) {
+            return stored != null && !type.equals("n") && !program.isEmpty() && !awaitsCalculation;
+        }
+        return !(awaitsCalculation && stored.strip().matches("0(\\.0)?"));
     }
 
     /** Throws if the stored value does not fit the type of its cell. */

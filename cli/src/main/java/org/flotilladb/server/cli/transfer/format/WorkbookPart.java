@@ -104,8 +104,8 @@ final class WorkbookPart {
             } else if (isValue && (xml.isCharacters() || xml.getEventType() == XMLStreamReader.CDATA)) {
                 text.append(xml.getText());
             }
-            if (text.length() > SourceRow.MAX_LENGTH_CHARS) {
-                throw new XMLStreamException("a string has more than " + SourceRow.MAX_LENGTH_CHARS + " characters");
+            if (text.length() > SourceRow.MAX_HEAP_CHARS) {
+                throw new XMLStreamException("a string has more than " + SourceRow.MAX_HEAP_CHARS + " characters");
             }
         }
         return text.isEmpty() ? "" : text.toString();

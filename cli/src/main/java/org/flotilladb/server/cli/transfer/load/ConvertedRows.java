@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -14,12 +15,19 @@ final class ConvertedRows {
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
+    /** Limits the long values of a row that are no large objects. Each is on the heap several times while it is converted. */
+    private static final long MAX_LOADED_CHARS = Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 8);
+
     /**
      * @param rejection null if the row has its values
      * @param fingerprint of all rows up to this one
      */
     @SuppressWarnings("ArrayRecordComponent")
-    record Row(SourceRow source, Object[] values, RejectedRow rejection, long fingerprint, long sizeBytes) {}
+    record Row(SourceRow source, Object[] values, RejectedRow rejection, long fingerprint, long sizeBytes) {
+        Row rejected(String column, String problem) {
+            return new Row(source, values, new RejectedRow(source, column, problem), fingerprint, sizeBytes);
+        }
+    }
 
     private final RowSource in;
     private final int[] fields;
@@ -54,14 +62,27 @@ final class ConvertedRows {
         return new Row(row, converted, convert(row, converted), fingerprint.value(), sizeBytes);
     }
 
-    private RejectedRow convert(SourceRow row, Object[] converted) {
+    private RejectedRow convert(SourceRow row, Object[] converted) throws IOException {
         if (row.problem() != null) {
             return new RejectedRow(row, null, row.problem());
         }
+        long loadedChars = 0;
         for (int i = 0; i < fields.length; i++) {
             String value = row.value(fields[i]);
+            LongValue whole = row.longValue(fields[i]);
+            if (whole != null && !converters[i].isLargeObject()) {
+                loadedChars += whole.lengthChars();
+                if (loadedChars > MAX_LOADED_CHARS) {
+                    return new RejectedRow(row, columnNames[i], "a value of " + whole.lengthChars() + " characters needs a"
+                            + " CLOB or BLOB column, or more heap (-Xmx in FLOTILLA_JAVA_OPTS)");
+                }
+                value = whole.text().readAllAsString();
+                whole = null;
+            }
             try {
-                converted[i] = value == null ? null : converters[i].convert(value, row.kind(fields[i]));
+                converted[i] = whole != null
+                        ? converters[i].convertLarge(value, whole)
+                        : value == null ? null : converters[i].convert(value, row.kind(fields[i]));
             } catch (InvalidValueException e) {
                 return new RejectedRow(row, columnNames[i], e.getMessage());
             }

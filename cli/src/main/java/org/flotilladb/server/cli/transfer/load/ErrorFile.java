@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.BufferedWriter;
 import java.io.Closeable;
 import java.io.IOException;
@@ -59,12 +61,14 @@ final class ErrorFile implements Closeable {
                     new OutputStreamWriter(Channels.newOutputStream(channel), StandardCharsets.UTF_8));
             CsvOutput out = new CsvOutput(text, ',', true);
             if (channel.size() == 0) {
-                writeRow(out, OWN_COLUMNS, names);
+                writeTexts(out, OWN_COLUMNS);
+                writeTexts(out, names);
+                out.endRow();
             }
             for (RejectedRow each : rows) {
-                List<String> own = Arrays.asList(String.valueOf(each.row().line()), each.column(), each.problem());
-                String[] values = each.row().values();
-                writeRow(out, own, Arrays.asList(Arrays.copyOf(values, Math.max(values.length, names.size()))));
+                writeTexts(out, Arrays.asList(String.valueOf(each.row().line()), each.column(), each.problem()));
+                writeValues(out, each.row());
+                out.endRow();
             }
             text.flush();
             channel.force(false);
@@ -72,13 +76,21 @@ final class ErrorFile implements Closeable {
         return channel.size();
     }
 
-    private static void writeRow(CsvOutput out, List<String> own, List<String> values) throws IOException {
-        for (List<String> part : List.of(own, values)) {
-            for (String value : part) {
-                out.text(value);
+    private static void writeTexts(CsvOutput out, List<String> texts) throws IOException {
+        for (String text : texts) {
+            out.text(text);
+        }
+    }
+
+    private void writeValues(CsvOutput out, SourceRow row) throws IOException {
+        for (int i = 0; i < Math.max(row.values().length, names.size()); i++) {
+            LongValue whole = row.longValue(i);
+            if (whole == null) {
+                out.text(row.value(i));
+            } else {
+                out.text("", whole.text());
             }
         }
-        out.endRow();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import java.util.Arrays;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -50,6 +51,8 @@ public final class FileImport implements AutoCloseable {
     /** Whether the table has refused a row, so that the last transaction is certainly not committed. */
     private boolean stoppedAtRow;
 
+    private boolean hasStaleIdentity;
+
     /** Begins to read the file, so that the caller can open the database in the meantime. */
     public FileImport(RowFile file, NotationOptions notations, ImportOptions options) throws IOException {
         if (options.table == null && file.source().name().equals("-")) {
@@ -65,7 +68,7 @@ public final class FileImport implements AutoCloseable {
         this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations, () -> !tableExists));
     }
 
-    /** Returns whether all rows were imported. */
+    /** Returns whether the import is complete: no row is rejected, and identity columns continue after the rows. */
     public boolean run(Connection target, PrintStream reportStream, BooleanSupplier isCancelled)
             throws IOException, SQLException {
         report = reportStream;
@@ -81,7 +84,11 @@ public final class FileImport implements AutoCloseable {
             throw new CliException("line " + malformed.line() + ": " + malformed.problem() + "; correct it, or "
                     + COLLECT_ADVICE + ". Nothing was imported.");
         }
-        if (survey.rows() == 0) {
+        if (survey.rows() == 0 && tableExists && survey.names().isEmpty()) {
+            report.println("The file has no rows, so nothing was imported.");
+            return true;
+        }
+        if (survey.rows() == 0 && !tableExists) {
             throw new CliException("the file has no rows (" + file.description() + "). If its header is a row, add"
                     + " --no-header. Nothing was imported.");
         }
@@ -101,12 +108,12 @@ public final class FileImport implements AutoCloseable {
                 System.err.println("flotilla: rejected " + ImportJob.rows(end.rejectedRows()) + "; see "
                         + (options.errors == null ? "the error file of the earlier run" : options.errors));
             }
-            return end.rejectedRows() == 0;
+            return end.rejectedRows() == 0 && !hasStaleIdentity;
         }
     }
 
     private boolean beginsWith(ImportCheckpoint checkpoint) throws IOException {
-        try (RowSource in = file.open()) {
+        try (RowSource in = file.inspect()) {
             return checkpoint.readRows() > 0 && new RowFingerprint().skipTo(in, checkpoint);
         }
     }
@@ -148,7 +155,7 @@ public final class FileImport implements AutoCloseable {
                         + ImportJob.rows(job.committed().readRows()) + ".");
             }
             try {
-                load(job, reader, table.insert(columns), errors);
+                load(job, reader, columns, errors);
                 for (TableColumn column : columns) {
                     if (column.isIdentity()) {
                         advanceIdentity(column);
@@ -161,13 +168,18 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private void load(ImportJob job, ConvertedRows reader, JobInserts.Insert insert, ErrorFile errors)
+    private void load(ImportJob job, ConvertedRows reader, List<TableColumn> columns, ErrorFile errors)
             throws IOException, SQLException {
         job.progress(table, survey.rows());
         int keysPerRow = job.keysPerRow(table);
-        try (BatchWriter<ConvertedRows.Row> writer = new BatchWriter<>(1, batch -> {
-            List<Object[]> values =
-                    accepted(batch).stream().map(ConvertedRows.Row::values).toList();
+        ComputedColumns computed = new ComputedColumns(connection, table, columns);
+        List<TableColumn> stored = columns.stream().filter(column -> !column.isComputed()).toList();
+        JobInserts.Insert insert = table.insert(stored);
+        try (BatchWriter<ConvertedRows.Row> writer = new BatchWriter<>(1, read -> {
+            List<ConvertedRows.Row> batch = computed.check(read);
+            List<Object[]> values = accepted(batch).stream()
+                    .map(row -> Arrays.copyOf(row.values(), stored.size()))
+                    .toList();
             job.commit(insert, values, refused -> checkpoint(job.committed(), batch, refused, errors));
             job.progress(table, survey.rows());
         })) {
@@ -270,7 +282,8 @@ public final class FileImport implements AutoCloseable {
         try {
             execute(restart);
         } catch (SQLException e) {
-            System.err.println("Warning: the identity column may repeat imported values, because this statement has"
+            hasStaleIdentity = true;
+            System.err.println("flotilla: the identity column may repeat imported values, because this statement has"
                     + " failed: " + restart + ": " + ErrorFormatter.of(e));
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import java.util.Comparator;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -27,7 +28,7 @@ final class ImportPlan {
      * A column of the file that is imported.
      *
      * @param field its index in the file
-     * @param remark why a new column is text; otherwise empty
+     * @param remark such as why a new column is text; may be empty
      */
     record Mapping(int field, TableColumn column, String typeSql, String remark) {}
 
@@ -55,8 +56,11 @@ final class ImportPlan {
         } else {
             planExistingTable(TableColumn.of(connection, table));
         }
-        if (mappings.isEmpty()) {
+        if (mappings.stream().allMatch(each -> each.column.isComputed())) {
             throw new CliException("the file has no column to import");
+        }
+        if (options.errors == null) {
+            mappings.forEach(each -> survey.requireResults(each.field));
         }
     }
 
@@ -126,12 +130,9 @@ final class ImportPlan {
             int field = fields.get(i);
             TableColumn column = survey.file().hasNames() ? named(field, columns, missing) : columns.get(i);
             missing.remove(column);
-            if (column.isComputed()) {
-                notes.add("Column " + survey.label(field) + " is skipped, because the table computes it.");
-            } else {
-                mappings.add(new Mapping(field, column, column.type(), ""));
-            }
+            mappings.add(new Mapping(field, column, column.type(), column.isComputed() ? "computed by the table " : ""));
         }
+        mappings.sort(Comparator.comparing(each -> each.column.isComputed()));
         missing.removeIf(TableColumn::isComputed);
         for (TableColumn column : missing) {
             if (column.isRequired()) {
@@ -188,6 +189,7 @@ final class ImportPlan {
         return createsTable;
     }
 
+    /** The columns that the table computes come last. */
     List<Mapping> mappings() {
         return mappings;
     }

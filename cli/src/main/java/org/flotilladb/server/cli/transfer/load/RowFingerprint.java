@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.IOException;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -27,13 +28,14 @@ final class RowFingerprint {
     }
 
     /** Adds a row, and returns its length. */
-    int add(SourceRow row) {
-        int lengthChars = 0;
+    long add(SourceRow row) {
+        long lengthChars = 0;
         String[] values = row.values();
         for (int i = 0; i < values.length; i++) {
             if (values[i] != null) {
-                value = (Long.rotateLeft(value, 29) + values[i].hashCode()) * FACTOR + i;
-                lengthChars += values[i].length();
+                LongValue whole = row.longValue(i);
+                value = (Long.rotateLeft(value, 29) + (whole == null ? values[i].hashCode() : whole.hash())) * FACTOR + i;
+                lengthChars += whole == null ? values[i].length() : whole.lengthChars();
             }
         }
         return lengthChars;

@@ -62,6 +62,11 @@ final class ColumnProfile {
     /** Whether a date with slashes or hyphens has two meanings. With points, the day is first unless something shows otherwise. */
     boolean hasOpenDateOrder;
 
+    /** The values that are too long for the heap. */
+    final ValueTally longValues = new ValueTally();
+    /** The formulas without a result. */
+    final ValueTally uncalculated = new ValueTally();
+
     boolean hasCommaInNumber;
     boolean exceedsLong;
     boolean hasTimeOfDay;
@@ -88,9 +93,16 @@ final class ColumnProfile {
 
     /** @param choosesType false if only the notations matter. The sizes, styles and spellings of the values then stay incomplete */
     void add(long line, String value, SourceRow.Kind kind, boolean choosesType) {
-        if (!value.isEmpty()) {
+        if (kind == SourceRow.Kind.UNCALCULATED) {
+            uncalculated.add(line, value);
+        } else if (!value.isEmpty()) {
             of(classify(line, value, kind, choosesType)).add(line, value);
         }
+    }
+
+    void addLong(long line, String start) {
+        longValues.add(line, start);
+        of(Family.TEXT).add(line, start);
     }
 
     private Family classify(long line, String value, SourceRow.Kind kind, boolean choosesType) {

@@ -44,7 +44,7 @@ public final class FileSurvey {
     public FileSurvey(RowFile file, NotationOptions options, BooleanSupplier needsTypes) throws IOException {
         this.file = file;
         this.options = options;
-        try (RowSource in = file.open()) {
+        try (RowSource in = file.inspect()) {
             SourceRow last = null;
             for (SourceRow row = in.next(); row != null; row = in.next()) {
                 add(row, in.names().size(), needsTypes.getAsBoolean());
@@ -70,7 +70,9 @@ public final class FileSurvey {
         widen(columns);
         for (int i = 0; i < columns; i++) {
             String value = row.value(i);
-            if (value != null) {
+            if (row.longValue(i) != null) {
+                profiles.get(i).addLong(row.line(), value);
+            } else if (value != null) {
                 profiles.get(i).add(row.line(), value, row.kind(i), needsTypes);
             }
         }
@@ -105,7 +107,17 @@ public final class FileSurvey {
     }
 
     public boolean hasValues(int column) {
-        return profiles.get(column).hasValues();
+        return profiles.get(column).hasValues() || profiles.get(column).uncalculated.any();
+    }
+
+    /** Throws if a formula of the column has no result. */
+    public void requireResults(int column) {
+        ValueTally formulas = profiles.get(column).uncalculated;
+        if (formulas.any()) {
+            throw new CliException("line " + formulas.firstLine() + ", column " + label(column) + " has "
+                    + SourceRow.UNCALCULATED_ADVICE + ", or add --skip-column " + label(column)
+                    + ". Nothing was imported.");
+        }
     }
 
     /** The name of a column in messages. */
@@ -203,6 +215,9 @@ public final class FileSurvey {
     public ChosenType type(int column) {
         ColumnProfile profile = profiles.get(column);
         ColumnProfile.Family family = mostFrequent(profile);
+        if (profile.longValues.any()) {
+            return new ChosenType("CLOB", "a large object, because of line " + profile.longValues.firstLine());
+        }
         if (!profile.hasValues() || family == ColumnProfile.Family.TEXT) {
             return new ChosenType("VARCHAR", "");
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.types;
 
+import java.sql.ResultSetMetaData;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -65,6 +66,35 @@ public record TableName(String schema, String name) {
 
     public boolean exists(Connection connection) throws SQLException {
         return neighbors(connection).contains(name);
+    }
+
+    /** Returns a query of all columns. {@code SELECT *} would omit the invisible ones. */
+    public String selectAll(Connection connection) throws SQLException {
+        List<String> columns = columnNames(connection);
+        if (columns.isEmpty()) {
+            // The name is a synonym, or wrong. The database knows which.
+            try (Statement statement = connection.createStatement();
+                    ResultSet none = statement.executeQuery("SELECT * FROM " + sql() + " WHERE 1 = 0")) {
+                ResultSetMetaData first = none.getMetaData();
+                columns = new TableName(first.getSchemaName(1), first.getTableName(1)).columnNames(connection);
+            }
+        }
+        return "SELECT " + (columns.isEmpty() ? "*" : String.join(", ", columns)) + " FROM " + sql();
+    }
+
+    private List<String> columnNames(Connection connection) throws SQLException {
+        List<String> names = new ArrayList<>();
+        try (PreparedStatement query = connection.prepareStatement("SELECT COLUMN_NAME FROM INFORMATION_SCHEMA.COLUMNS"
+                + " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION")) {
+            query.setString(1, schema);
+            query.setString(2, name);
+            try (ResultSet columns = query.executeQuery()) {
+                while (columns.next()) {
+                    names.add(SqlNames.quoted(columns.getString(1)));
+                }
+            }
+        }
+        return names;
     }
 
     public long countRows(Connection connection) throws SQLException {

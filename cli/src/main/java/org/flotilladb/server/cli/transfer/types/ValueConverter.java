@@ -1,5 +1,10 @@
 package org.flotilladb.server.cli.transfer.types;
 
+import org.flotilladb.server.cli.transfer.format.LongValue;
+import org.flotilladb.engine.factory.LobValues;
+import java.io.OutputStream;
+import java.io.InputStream;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
@@ -44,6 +49,7 @@ public final class ValueConverter {
         OTHER
     }
 
+    private static final String NOT_HEXADECIMAL = "is not a sequence of bytes in hexadecimal digits";
     private static final Pattern NOT_FINITE = Pattern.compile("(?i)nan|[+-]?inf(inity)?");
 
     /** Dates of ISO 8601 that only the database reads: 20240131, and years before 0 or after 9999. */
@@ -119,10 +125,13 @@ public final class ValueConverter {
 
     /** Returns a parameter for the INSERT, or throws {@link InvalidValueException}. */
     public Object convert(String value, SourceRow.Kind kind) {
+        if (kind == SourceRow.Kind.UNCALCULATED) {
+            throw new InvalidValueException(value, "is " + SourceRow.UNCALCULATED_ADVICE);
+        }
         if (target == Target.TEXT) {
-            if (value.length() > column.precision()) {
-                throw new InvalidValueException(
-                        value, "has " + value.length() + " characters, but the column allows " + column.precision());
+            requireLength(value, value.length());
+            if (isLargeObject() && !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
+                throw new InvalidValueException(value, "has half of a surrogate pair, which a CLOB cannot store");
             }
             return value;
         }
@@ -134,6 +143,33 @@ public final class ValueConverter {
             case WITH_SECONDS -> text.isEmpty() ? null : unrounded(text);
             default -> text.isEmpty() ? null : parse(text, kind == SourceRow.Kind.LITERAL ? '.' : decimalMark);
         };
+    }
+
+    private void requireLength(String start, long lengthChars) {
+        if (lengthChars > column.precision()) {
+            throw new InvalidValueException(
+                    start, "has " + lengthChars + " characters, but the column allows " + column.precision());
+        }
+    }
+
+    /** Whether the column takes a {@link LongValue} without the heap. */
+    public boolean isLargeObject() {
+        return column.type().endsWith(" LARGE OBJECT");
+    }
+
+    /** Like {@link #convert}, for a column of large objects. */
+    public Object convertLarge(String start, LongValue value) throws IOException {
+        if (target == Target.TEXT) {
+            requireLength(start, value.lengthChars());
+            return LobValues.parameter(value::bytes, value.sizeBytes(), value.lengthChars());
+        }
+        LongValue digits = value.after(prefixLength(start));
+        try (InputStream bytes = new HexInput(digits.bytes())) {
+            return LobValues.parameter(
+                    () -> new HexInput(digits.bytes()), bytes.transferTo(OutputStream.nullOutputStream()), -1);
+        } catch (IllegalArgumentException e) {
+            throw new InvalidValueException(start, NOT_HEXADECIMAL);
+        }
     }
 
     private Object parse(String text, char mark) {
@@ -264,10 +300,14 @@ public final class ValueConverter {
 
     private static byte[] bytes(String text) {
         try {
-            return HexFormat.of().parseHex(text.startsWith("\\x") || text.startsWith("0x") ? text.substring(2) : text);
+            return HexFormat.of().parseHex(text, prefixLength(text), text.length());
         } catch (IllegalArgumentException e) {
-            throw new InvalidValueException(text, "is not a sequence of bytes in hexadecimal digits");
+            throw new InvalidValueException(text, NOT_HEXADECIMAL);
         }
+    }
+
+    private static int prefixLength(String hexadecimal) {
+        return hexadecimal.startsWith("\\x") || hexadecimal.startsWith("0x") ? 2 : 0;
     }
 
     /** H2 parses bytes as JSON. The elements of an array must have one type, so a string becomes bytes too. */

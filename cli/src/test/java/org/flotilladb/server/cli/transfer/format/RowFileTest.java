@@ -143,9 +143,7 @@ class RowFileTest {
 
     @Test
     void rowsBeyondTheLimitsAreRejected() {
-        String large = "x".repeat(SourceRow.MAX_LENGTH_CHARS + (1 << 17));
-        assertRejected("t.csv", "a\n\"" + large, "line 2 begins a row of more than");
-        assertRejected("t.jsonl", "{}\n" + large, "line 2 begins a row of more than");
-        assertRejected("t.csv", "a,".repeat(SourceRow.MAX_COLUMNS + 1), "limit of 2000 columns");
+        assertRejected("t.csv", "a\n\"" + "x".repeat(SourceRow.MAX_HEAP_CHARS + 1), "the quote is never closed");
+        assertRejected("t.csv", "a,".repeat(SourceRow.MAX_COLUMNS + 1), "limit of 16384 columns");
     }
 }
