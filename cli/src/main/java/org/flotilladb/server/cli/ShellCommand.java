@@ -71,6 +71,11 @@ final class ShellCommand implements Callable<Integer> {
                     + " left out.")
     private String dialectName;
 
+    @Option(
+            names = "--accept-losses",
+            description = "With --dialect, load the dump even if that loses values, unique rules or foreign keys.")
+    private boolean acceptsLosses;
+
     @Mixin
     private ShellOptions options = new ShellOptions();
 
@@ -107,6 +112,8 @@ final class ShellCommand implements Callable<Integer> {
         options.check(dialectName != null, hasPrompt);
         if (dialectName != null) {
             return loadDump();
+        } else if (acceptsLosses) {
+            throw new UsageException("--accept-losses is for dumps; add --dialect, or omit it");
         }
         List<ShellScript> scripts = new ArrayList<>();
         try {
@@ -157,7 +164,7 @@ final class ShellCommand implements Callable<Integer> {
                 CancelSignal cancel = new CancelSignal();
                 ResultDisplay display = new ResultDisplay(System.out, System.err, scriptScreen(), cancel::isRaised);
                 SqlRunner runner = new SqlRunner(database, display, cancel);
-                return new DumpLoader(dump, database.connection(), runner::run, System.err).load() ? 0 : 1;
+                return new DumpLoader(dump, database.connection(), runner::run, System.err).load(acceptsLosses) ? 0 : 1;
             }
         } catch (UndecodableException e) {
             throw new CliException("the dump: " + EncodingOption.explain(e), e);

@@ -1,11 +1,15 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import java.util.function.BiConsumer;
+import java.util.Objects;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Finds texts that SQLite's NOCASE tells apart, because it folds only ASCII, but VARCHAR_IGNORECASE does not. Used by one thread.
+ * Decides which keys ignore case. VARCHAR_IGNORECASE confuses some texts that the source tells apart: SQLite's NOCASE folds only ASCII, and MySQL
+ * may keep the Turkish letters i apart. Used by one thread.
  */
 final class CaseConflicts {
     /** About 20 MB for all columns of a dump. */
@@ -40,40 +44,79 @@ final class CaseConflicts {
         return hasOtherLetter && !Long.valueOf(inSqlite).equals(hashes.get(inH2));
     }
 
+    /** A unique key of MySQL ignores case unless its collation says otherwise. So do the foreign keys that refer to it. */
+    private static void resolveMysql(DumpSchema schema) {
+        for (DumpTable table : schema.storedTables()) {
+            for (DumpColumn column : table.columns.values()) {
+                if (table.existsInTarget()
+                        || !table.hasUniqueKeyWith(column)
+                        || !Objects.requireNonNullElse(column.ignoresCase, table.ignoresCase)
+                        || !column.source.name().matches(".*(char|text).*")) {
+                    continue;
+                }
+                if (column.caseConflict == null) {
+                    column.ignoreCase(null);
+                } else {
+                    reportConflict(schema, table, column);
+                }
+            }
+        }
+        forEachReference(schema, (column, origin) -> {
+            if (origin.type().ignoresCase()) {
+                column.ignoreCase(null);
+            }
+        });
+    }
+
     /** Lists the columns with a conflict. A key would confuse their rows, so its columns become case-sensitive. */
     static void resolve(DumpSchema schema) {
+        if (schema.dialect == DumpDialect.MYSQL) {
+            resolveMysql(schema);
+            return;
+        }
+        forEachReference(schema, (column, origin) -> {
+            if (origin.caseConflict != null) {
+                column.respectCase(origin.caseConflict);
+            }
+        });
+        for (DumpTable table : schema.storedTables()) {
+            for (DumpColumn column : table.columns.values()) {
+                if (column.caseConflict != null) {
+                    if (table.hasUniqueKeyWith(column)) {
+                        column.respectCase(column.caseConflict);
+                    }
+                    reportConflict(schema, table, column);
+                }
+            }
+        }
+    }
+
+    private static void reportConflict(DumpSchema schema, DumpTable table, DumpColumn column) {
+        String what = table.name + "." + column.name + (column.type().ignoresCase() ? " ignores case" : " is case-sensitive")
+                + " for all letters: VARCHAR_IGNORECASE may confuse " + column.caseConflict + " with another value";
+        if (table.hasUniqueKeyWith(column)) {
+            schema.report.lost(column.line, "a unique key that ignores case, because " + what);
+        } else {
+            schema.report.changed(column.line, what);
+        }
+    }
+
+    /** Passes each column of a foreign key, and the column to which it refers. */
+    private static void forEachReference(DumpSchema schema, BiConsumer<DumpColumn, DumpColumn> action) {
         for (DumpTable table : schema.storedTables()) {
             for (DumpTable.ForeignKey key : table.foreignKeys) {
                 DumpTable parent = schema.tables.get(key.parent());
-                if (parent != null) {
-                    List<String> referenced = key.parentColumns().isEmpty() && parent.primaryKey() != null
-                            ? parent.primaryKey().columns()
-                            : key.parentColumns();
-                    for (int i = 0;
-                            i < Math.min(referenced.size(), key.columns().size());
-                            i++) {
-                        DumpColumn origin = parent.columns.get(referenced.get(i));
-                        if (origin != null && origin.caseConflict != null) {
-                            table.column(key.columns().get(i), key.line()).respectCase(origin.caseConflict);
-                        }
-                    }
+                if (parent == null) {
+                    continue;
                 }
-            }
-            for (DumpColumn column : table.columns.values()) {
-                if (column.caseConflict != null) {
-                    if (table.keys.stream()
-                            .anyMatch(key -> key.kind() != DumpTable.KeyKind.INDEX
-                                    && key.columns().contains(column.name))) {
-                        column.respectCase(column.caseConflict);
+                List<String> referenced = key.parentColumns().isEmpty() && parent.primaryKey() != null
+                        ? parent.primaryKey().columns()
+                        : key.parentColumns();
+                for (int i = 0; i < Math.min(referenced.size(), key.columns().size()); i++) {
+                    DumpColumn origin = parent.columns.get(referenced.get(i));
+                    if (origin != null) {
+                        action.accept(table.column(key.columns().get(i), key.line()), origin);
                     }
-                    schema.report.changed(
-                            column.line,
-                            table.name + "." + column.name
-                                    + (column.type().equals(ColumnType.IGNORECASE)
-                                            ? " ignores case"
-                                            : " is case-sensitive")
-                                    + " for all letters: unlike NOCASE, VARCHAR_IGNORECASE may confuse "
-                                    + column.caseConflict + " with another value");
                 }
             }
         }

@@ -112,6 +112,18 @@ record ColumnType(String sql, Family family, Form form, BiFunction<DumpValue, Du
         return new ColumnType(sql, family, other, conversion);
     }
 
+    /** Returns the variant of a VARCHAR that ignores case, and any other type as it is. */
+    ColumnType ignoringCase() {
+        if (equals(VARCHAR)) {
+            return IGNORECASE;
+        }
+        return new ColumnType(sql.replaceFirst("^VARCHAR\\(", "VARCHAR_IGNORECASE("), family, form, conversion);
+    }
+
+    boolean ignoresCase() {
+        return sql.startsWith(IGNORECASE.sql);
+    }
+
     Object convert(DumpValue literal, DumpDialect dialect) {
         return conversion.apply(literal, dialect);
     }
@@ -315,7 +327,15 @@ record ColumnType(String sql, Family family, Form form, BiFunction<DumpValue, Du
         });
     }
 
-    static boolean isInfinity(DumpValue value, DumpDialect dialect) {
+    /** Whether a value of this type is or contains a date that Flotilla lacks. */
+    static boolean hasInfinity(DumpValue value, DumpDialect dialect, ColumnType type) {
+        boolean isArray = type.sql.endsWith(" ARRAY") && (type.sql.startsWith("DATE") || type.sql.startsWith("TIMESTAMP"));
+        return isArray
+                ? value.text() != null && value.text().contains("infinity")
+                : type.family == Family.DATE && isInfinity(value, dialect);
+    }
+
+    private static boolean isInfinity(DumpValue value, DumpDialect dialect) {
         return dialect == DumpDialect.POSTGRESQL
                 && ("infinity".equals(value.text()) || "-infinity".equals(value.text()));
     }

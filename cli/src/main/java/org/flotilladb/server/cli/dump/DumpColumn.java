@@ -1,5 +1,11 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.transfer.types.DateTimeText;
+import java.util.Arrays;
+import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
+import java.time.Duration;
+import java.math.BigDecimal;
 import org.flotilladb.server.cli.common.EncodingOption;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -40,6 +46,16 @@ final class DumpColumn {
 
     boolean hasValue;
     boolean hasNull;
+    /** The rows that have a value or NULL for it. */
+    long statedCount;
+    /** The digits of a fraction that a column of the target database keeps. -1 unless it exists and has such a limit. */
+    int existingScale = -1;
+    /** The first value with more digits, with its line. Null if there is none. */
+    String rounded;
+    /** For MySQL: whether its own collation ignores case. Null if it has that of its table. */
+    Boolean ignoresCase;
+    /** Null unless it has one of {@link DumpSchema#looseCollations} that no type replaces. */
+    String looseCollation;
     long zeroDateCount;
     long infinityCount;
     /** The last value that the preferred type could not hold, with its line. Null if there is none. */
@@ -73,12 +89,14 @@ final class DumpColumn {
 
     void ignoreCase(CaseConflicts ofDump) {
         conflicts = dialect == DumpDialect.SQLITE ? ofDump : null;
-        candidates.replaceAll(type -> type.equals(ColumnType.VARCHAR) ? ColumnType.IGNORECASE : type);
+        candidates.replaceAll(ColumnType::ignoringCase);
     }
 
     /** Takes over what the first reading has found for an earlier definition of this column. */
     void continueFrom(DumpColumn earlier) {
         hasNull = earlier.hasNull;
+        statedCount = earlier.statedCount;
+        caseConflict = earlier.caseConflict;
         if (earlier.hasValue || earlier.zeroDateCount > 0) {
             if (!earlier.source
                     .candidates()
@@ -99,6 +117,7 @@ final class DumpColumn {
     /** Excludes the types that cannot hold the value. */
     void observe(DumpValue value, long valueLine) {
         hasNull |= value.kind() == DumpValue.Kind.NULL;
+        statedCount += value.kind() == DumpValue.Kind.DEFAULT ? 0 : 1;
         if (!value.isLiteral()) {
             return;
         }
@@ -107,13 +126,10 @@ final class DumpColumn {
             return;
         }
         hasValue = true;
-        if (conflicts != null
-                && caseConflict == null
-                && value.text() != null
-                && conflicts.mayConflict(this, value.text())) {
+        if (caseConflict == null && value.text() != null && mayConflict(value.text())) {
             caseConflict = value.excerpt() + " in line " + valueLine;
         }
-        infinityCount += ColumnType.isInfinity(value, dialect) ? 1 : 0;
+        infinityCount += ColumnType.hasInfinity(value, dialect, type()) ? 1 : 0;
         for (int i = candidates.size() - 1; i >= 0; i--) {
             if (candidates.get(i).convert(value, dialect) == null) {
                 candidates.remove(i);
@@ -123,6 +139,27 @@ final class DumpColumn {
         if (candidates.isEmpty()) {
             throw invalid(value, valueLine);
         }
+        if (existingScale >= 0 && rounded == null && scale(type().convert(value, dialect)) > existingScale) {
+            rounded = value.excerpt() + " in line " + valueLine;
+        }
+    }
+
+    private boolean mayConflict(String text) {
+        return dialect == DumpDialect.MYSQL
+                ? text.indexOf('\u0131') >= 0 || text.indexOf('\u0130') >= 0
+                : conflicts != null && conflicts.mayConflict(this, text);
+    }
+
+    private static int scale(Object value) {
+        return switch (value) {
+            case BigDecimal number -> number.stripTrailingZeros().scale();
+            case Temporal time when time.isSupported(ChronoField.NANO_OF_SECOND) ->
+                scale(BigDecimal.valueOf(time.getLong(ChronoField.NANO_OF_SECOND), 9));
+            case Duration duration -> scale(BigDecimal.valueOf(duration.toNanosPart(), 9));
+            case String text when DateTimeText.parseStored(text) instanceof Temporal time -> scale(time);
+            case Object[] array -> Arrays.stream(array).mapToInt(DumpColumn::scale).max().orElse(0);
+            case null, default -> 0;
+        };
     }
 
     /** MySQL's substitute for a missing date. */

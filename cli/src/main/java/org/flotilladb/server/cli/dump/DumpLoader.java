@@ -63,18 +63,31 @@ public final class DumpLoader {
         this.err = err;
         schema = new DumpSchema(dump.dialect(), new TargetDatabase(connection));
         views = new ViewWriter(schema);
-        writer = new SchemaWriter(schema, views);
+        writer = new SchemaWriter(schema, schema.target, schema.report);
     }
 
-    /** Loads the dump and prints the report. Prints the error and returns false if the load has failed. */
-    public boolean load() throws IOException, SQLException {
+    /**
+     * Loads the dump and prints the report. Prints the error and returns false if the load has failed.
+     *
+     * @param acceptsLosses otherwise a dump with a {@link LoadReport loss} changes nothing
+     */
+    public boolean load(boolean acceptsLosses) throws IOException, SQLException {
         String state = "Nothing was loaded.";
         try (bar) {
             survey();
+            writer.settle();
+            if (!acceptsLosses && reportsLosses()) {
+                return false;
+            }
             state = "The load is incomplete. Drop its tables, or use a new database, before you load the dump again.";
+            writer.dropObjects();
             writer.beforeRows();
             if (loadRowsAsJob()) {
-                bar.following(writer::afterRows);
+                bar.following(() -> {
+                    writer.afterRows();
+                    views.create(Long.MAX_VALUE);
+                    views.runEach();
+                });
                 schema.report.print(source.name(), schema.storedTables(), err);
                 return true;
             }
@@ -83,6 +96,19 @@ public final class DumpLoader {
         }
         err.println(state);
         return false;
+    }
+
+    /** Lists all losses before the first change. If the rehearsal has missed one, that one ends the load. */
+    private boolean reportsLosses() throws SQLException {
+        LoadReport foreseen = Rehearsal.run(schema);
+        schema.report.forbidLosses();
+        if (foreseen.hasLosses()) {
+            bar.close();
+            err.println("Error: " + source.name() + " has values, unique rules or foreign keys that the load would lose:");
+            foreseen.printLosses(err);
+            err.println("Nothing was loaded. Correct the dump, or add --accept-losses to load it without them.");
+        }
+        return foreseen.hasLosses();
     }
 
     private String where(long line) {
@@ -103,9 +129,24 @@ public final class DumpLoader {
                     surveyRows(statement, reader);
                 } else if (!SchemaParser.usesData(statement)) {
                     parser.read(statement);
+                } else {
+                    surveyStatement(statement);
                 }
             }
         }
+    }
+
+    private void surveyStatement(DumpStatement statement) {
+        TokenCursor in = statement.cursor();
+        ExpressionTranslator.reportDoubt(statement.tokens(), schema, statement.line(), !isQuery(in));
+        if (in.at("INSERT")) {
+            // Its rows may leave any column to the default.
+            schema.table(InsertTarget.of(statement, schema).name(), statement.line()).root().rowCount++;
+        }
+    }
+
+    private static boolean isQuery(TokenCursor in) {
+        return in.at("SELECT") || in.at("WITH") || in.at("VALUES");
     }
 
     private boolean isEmpty() throws IOException {
@@ -149,8 +190,11 @@ public final class DumpLoader {
             }
             for (int i = 0; i < row.size(); i++) {
                 columns.get(i).observe(row.get(i), reader.rowLine());
+                if (row.get(i).kind() == DumpValue.Kind.EXPRESSION) {
+                    ExpressionTranslator.reportDoubt(row.get(i).expression(), schema, reader.rowLine(), true);
+                }
             }
-            table.root().hasRows = true;
+            table.root().rowCount++;
             if (++surveyedRows % PROGRESS_ROWS == 0) {
                 bar.rows("Reading", surveyedRows, 0);
             }
@@ -206,7 +250,7 @@ public final class DumpLoader {
     private boolean loadRows(ImportJob job) throws IOException, SQLException {
         // The rows of a table may come before their parents. The setting holds only in this process.
         List<DumpTable> existing = schema.storedTables().stream()
-                .filter(table -> table.existsInTarget() && table.hasRows)
+                .filter(table -> table.existsInTarget() && table.rowCount > 0)
                 .toList();
         existing.forEach(table -> integrity(table, "FALSE"));
         try (InputStream in = source.open();
@@ -272,13 +316,13 @@ public final class DumpLoader {
         if (filled != null) {
             inserter.advance(filled);
         }
-        String sql = ExpressionTranslator.translateToRun(statement.tokens(), schema, line);
+        String sql = ExpressionTranslator.translateToRun(statement.tokens(), schema);
         if (in.at("TRUNCATE") && !in.at("TRUNCATE", "TABLE")) {
             sql = "TRUNCATE TABLE" + sql.substring("TRUNCATE".length());
         }
         views.create(line);
         schema.target.require("SET SCHEMA " + SqlNames.quoted(schema.currentSchema()), line);
-        if (in.at("SELECT") || in.at("WITH") || in.at("VALUES")) {
+        if (isQuery(in)) {
             bar.close();
             return queries.test(sql, where(line));
         }

@@ -31,6 +31,8 @@ final class DumpSchema {
     /** The names of the functions that the dump defines, in upper case. */
     final Set<String> functions = new HashSet<>();
 
+    /** The collations of SQLite and PostgreSQL under which different strings are equal, in lower case. */
+    final Set<String> looseCollations = new HashSet<>(Set.of("nocase", "rtrim"));
     /** The objects of the target database that the dump drops, with the line. */
     final Map<ObjectName, Long> dropLines = new LinkedHashMap<>();
     /** TABLE, VIEW or SEQUENCE for each object that the target database had before the load. */

@@ -23,12 +23,15 @@ final class DumpTable {
     String spelling;
 
     String comment;
+    /** For MySQL: whether the collation of the table ignores case, as the default one does. */
+    boolean ignoresCase = true;
     /** That of the dump at the CREATE statement. It applies to the literals of the definition. */
     String timeZone;
     /** The partitioned table that receives the rows of this one, or null. */
     DumpTable partitionOf;
 
-    boolean hasRows;
+    /** The rows that the first reading has found. */
+    long rowCount;
     long loadedRowCount;
     /** Whether the table exists in the target database with a primary key. */
     boolean hasExistingKey;
@@ -91,6 +94,15 @@ final class DumpTable {
                 .findFirst()
                 .orElseThrow(() -> new DumpException(
                         at, "the table " + name + " has no column " + columnName + "; correct the statement"));
+    }
+
+    boolean hasUniqueKeyWith(DumpColumn column) {
+        return keys.stream().anyMatch(key -> key.kind() != KeyKind.INDEX && key.columns().contains(column.name));
+    }
+
+    /** Whether some rows leave a column to its default, identity or expression. */
+    boolean omitsValuesOf(DumpColumn column) {
+        return column.statedCount < rowCount;
     }
 
     TableKey primaryKey() {

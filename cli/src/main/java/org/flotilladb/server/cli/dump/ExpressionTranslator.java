@@ -87,13 +87,19 @@ final class ExpressionTranslator {
         return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubts.first());
     }
 
-    /** Translates a statement or a value that runs during the load. The report receives a doubt. */
-    static String translateToRun(List<DumpToken> tokens, DumpSchema schema, long line) {
-        Translation result = translate(tokens, schema, schema.currentSchema(), null, schema.tables.values());
-        if (result.doubt != null) {
-            schema.report.changed(line, "a statement has run, but " + result.doubt);
+    /** Translates a statement or a value that runs during the load. */
+    static String translateToRun(List<DumpToken> tokens, DumpSchema schema) {
+        return translate(tokens, schema, schema.currentSchema(), null, schema.tables.values()).sql;
+    }
+
+    /** Lists such a statement or value if it may mean something else here. */
+    static void reportDoubt(List<DumpToken> tokens, DumpSchema schema, long line, boolean storesValues) {
+        String doubt = translate(tokens, schema, schema.currentSchema(), null, schema.tables.values()).doubt;
+        if (doubt != null && storesValues) {
+            schema.report.lost(line, "the exact values of a statement: " + doubt);
+        } else if (doubt != null) {
+            schema.report.changed(line, "a query has run, but " + doubt);
         }
-        return result.sql;
     }
 
     private String all(TokenCursor in) {

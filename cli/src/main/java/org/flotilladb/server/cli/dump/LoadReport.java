@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.dump.syntax.DumpException;
 import java.io.PrintStream;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -10,13 +11,17 @@ import java.util.Locale;
 import java.util.Map;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 
-/** Collects what a load has left out or changed, and prints it. The thread that commits rows may also add entries. */
+/**
+ * Collects what a load loses, leaves out or changes, and prints it. A <em>loss</em> is a value, a unique rule or a foreign key that the database would
+ * not have as the dump has it. The thread that commits rows may also add entries. */
 final class LoadReport {
     private static final int MAX_ENTRIES = 10_000;
     private static final int MAX_REASON_CHARS = 140;
 
+    private final EntryList lost = new EntryList("Lost");
     private final EntryList leftOut = new EntryList("Left out");
     private final EntryList changed = new EntryList("Changed");
+    private boolean forbidsLosses;
 
     /** Entries with the same text share a line of the report. */
     private static final class ReportEntry {
@@ -26,6 +31,13 @@ final class LoadReport {
 
         ReportEntry(long line) {
             this.line = line;
+        }
+
+        ReportEntry copy() {
+            ReportEntry copy = new ReportEntry(line);
+            copy.lastLine = lastLine;
+            copy.count = count;
+            return copy;
         }
     }
 
@@ -50,6 +62,10 @@ final class LoadReport {
 
         void print(PrintStream out) {
             out.println(title + ":");
+            printEntries(out);
+        }
+
+        void printEntries(PrintStream out) {
             List<Map.Entry<String, ReportEntry>> sorted = new ArrayList<>(entries.entrySet());
             sorted.sort(Comparator.comparingLong(each -> each.getValue().line));
             for (Map.Entry<String, ReportEntry> each : sorted) {
@@ -61,6 +77,42 @@ final class LoadReport {
                 out.println("  and " + unlistedCount + " more");
             }
         }
+    }
+
+    /** Throws if the load has begun without the user's consent to losses. */
+    void lost(long line, String what) {
+        if (forbidsLosses) {
+            throw new DumpException(line, "the load would lose " + what + "; correct the dump, or add --accept-losses");
+        }
+        lost.add(line, what);
+    }
+
+    void leftOut(long line, String what, boolean isLoss) {
+        if (isLoss) {
+            lost(line, what);
+        } else {
+            leftOut(line, what);
+        }
+    }
+
+    /** Returns a report that begins with the losses so far, and leaves this one as it is. */
+    LoadReport withSameLosses() {
+        LoadReport copy = new LoadReport();
+        lost.entries.forEach((text, entry) -> copy.lost.entries.put(text, entry.copy()));
+        copy.lost.unlistedCount = lost.unlistedCount;
+        return copy;
+    }
+
+    boolean hasLosses() {
+        return !lost.entries.isEmpty();
+    }
+
+    void printLosses(PrintStream out) {
+        lost.printEntries(out);
+    }
+
+    void forbidLosses() {
+        forbidsLosses = true;
     }
 
     void leftOut(long line, String what) {
@@ -76,7 +128,7 @@ final class LoadReport {
     }
 
     /** A syntax error of H2 repeats the whole statement, so the report shows only the place of the error. */
-    private static String reason(SQLException rejection) {
+    static String reason(SQLException rejection) {
         String reason = ErrorFormatter.of(rejection);
         int mark = reason.indexOf("[*]");
         if (mark >= 0) {
@@ -96,13 +148,16 @@ final class LoadReport {
         for (DumpTable table : tables) {
             out.println(String.format(Locale.ROOT, "  %," + width + "d  %s", table.loadedRowCount, table.name));
         }
+        if (hasLosses()) {
+            lost.print(out);
+        }
         if (!changed.entries.isEmpty()) {
             changed.print(out);
         }
-        if (leftOut.entries.isEmpty()) {
-            out.println("Nothing was left out.");
-        } else {
+        if (!leftOut.entries.isEmpty()) {
             leftOut.print(out);
+        } else if (!hasLosses()) {
+            out.println("Nothing was left out.");
         }
     }
 

@@ -75,7 +75,7 @@ final class RowInserter implements AutoCloseable {
             hasIdentity |= column.identity != null;
             rowBytes += value.sizeBytes();
             if (value.kind() == DumpValue.Kind.EXPRESSION) {
-                next.values().add(ExpressionTranslator.translateToRun(value.expression(), schema, line));
+                next.values().add(ExpressionTranslator.translateToRun(value.expression(), schema));
             } else {
                 next.values().add("?");
                 parameters.add(column.convert(value, line));

@@ -78,9 +78,11 @@ final class SchemaParser {
             case "ALTER" -> alter(in, statement);
             case "DROP" -> drop(in);
             case "COMMENT" -> comment(in, line);
-            case "SELECT", "DO" -> call(in, line);
+            case "SELECT" -> call(in, line);
+            case "DO" -> report.leftOut(line, "what this statement does: " + in.excerpt(), schema.dialect == DumpDialect.POSTGRESQL);
             case "GRANT", "REVOKE" -> report.leftOut(line, "GRANT and REVOKE");
-            case "SECURITY", "CALL", "CHANGE", "STOP" -> report.leftOut(line, in.excerpt());
+            case "CALL" -> report.lost(line, "what this statement does: " + in.excerpt());
+            case "SECURITY", "CHANGE", "STOP" -> report.leftOut(line, in.excerpt());
             // The first one empties a table of SQLite itself. A view needs no refresh.
             case "DELETE", "REFRESH" -> {}
             default ->
@@ -126,6 +128,14 @@ final class SchemaParser {
                 schema.types.defineDomain(path, in);
             }
             case "TYPE" -> type(in, line);
+            case "COLLATION" -> {
+                in.accept("IF", "NOT", "EXISTS");
+                String name = in.path().getLast().text();
+                if (in.at("(") && in.group().items().stream().anyMatch(SchemaParser::isNondeterministic)) {
+                    schema.looseCollations.add(name.toLowerCase(Locale.ROOT));
+                }
+                report.leftOut(line, "the collation " + name);
+            }
             case "FUNCTION", "PROCEDURE", "TRIGGER", "EVENT", "AGGREGATE", "RULE", "POLICY", "EXTENSION" -> {
                 in.accept("IF", "NOT", "EXISTS");
                 String kind = definition.get(0).text().toLowerCase(Locale.ROOT);
@@ -140,6 +150,10 @@ final class SchemaParser {
                 report.leftOut(line, "users, roles and remote connections");
             default -> report.leftOut(line, in.excerpt());
         }
+    }
+
+    private static boolean isNondeterministic(TokenCursor option) {
+        return option.accept("DETERMINISTIC", "=") && option.peek().text().matches("(?i)false|off|0");
     }
 
     private void type(TokenCursor in, long line) {
@@ -268,7 +282,7 @@ final class SchemaParser {
                     arguments.size() == 2 || !arguments.get(2).peek().text().matches("(?i)false|f|0");
             position(sequence, used ? value.add(sequence.increment) : value);
         } else if (in.peek().text().matches("lo_\\w+|lowrite")) {
-            report.leftOut(line, "large objects; their columns keep the numbers of the objects");
+            report.lost(line, "large objects; their columns keep the numbers of the objects");
         } else if (!in.at("set_config") && !in.peek().text().matches("pg_restore_\\w+_stats")) {
             report.leftOut(line, in.excerpt());
         }

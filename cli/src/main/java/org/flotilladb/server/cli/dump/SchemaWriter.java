@@ -36,19 +36,90 @@ final class SchemaWriter {
     private final DumpSchema schema;
     private final TargetDatabase target;
     private final LoadReport report;
-    private final ViewWriter views;
 
-    SchemaWriter(DumpSchema schema, ViewWriter views) {
-        this.views = views;
+    /** @param target that of the schema, or that of a {@link Rehearsal} */
+    SchemaWriter(DumpSchema schema, TargetDatabase target, LoadReport report) {
         this.schema = schema;
-        target = schema.target;
-        report = schema.report;
+        this.target = target;
+        this.report = report;
+    }
+
+    /** Adapts the definitions to the values of the first reading. It changes no database. */
+    void settle() {
+        CaseConflicts.resolve(schema);
+        for (DumpTable table : schema.tables.values()) {
+            if (table.partitionOf != null) {
+                reportPartition(table);
+            } else if (table.existsInTarget()) {
+                table.columns.values().forEach(column -> reportValues(table, column));
+            } else {
+                settle(table);
+            }
+        }
+    }
+
+    private void settle(DumpTable table) {
+        for (DumpColumn column : table.columns.values()) {
+            String what = table.name + "." + column.name;
+            reportType(column, what);
+            reportValues(table, column);
+            if (column.identity != null && column.type().family() != ColumnType.Family.INTEGER) {
+                report.leftOut(column.line, "the automatic numbers of " + what, table.omitsValuesOf(column) || column.hasNull);
+                column.identity = null;
+            }
+            if (column.looseCollation != null && table.hasUniqueKeyWith(column)) {
+                report.lost(column.line, "COLLATE " + column.looseCollation + " in the unique key of " + what);
+            }
+        }
+        TableKey key = table.primaryKey();
+        if (key != null && key.columns().stream().map(table.columns::get).anyMatch(SchemaWriter::storesNull)) {
+            report.changed(
+                    key.line(), "the primary key of " + table.name + " is a unique key, because it contains NULL");
+            table.keys.set(
+                    table.keys.indexOf(key),
+                    new TableKey(KeyKind.UNIQUE, key.name(), key.columns(), key.orderedSql(), true, key.line()));
+        }
+    }
+
+    /** pg_dump repeats the keys of a partitioned table for each partition. */
+    private void reportPartition(DumpTable partition) {
+        DumpTable root = partition.root();
+        for (TableKey key : partition.keys) {
+            boolean isUnique = key.kind() != KeyKind.INDEX;
+            if (root.keys.stream().noneMatch(own -> own.columns().equals(key.columns()) && (!isUnique || own.kind() != KeyKind.INDEX))) {
+                report.leftOut(key.line(), describe(isUnique ? "key" : "index", key.name(), partition) + ", a single partition", isUnique);
+            }
+        }
+        for (ForeignKey key : partition.foreignKeys) {
+            if (root.foreignKeys.stream().noneMatch(own -> own.columns().equals(key.columns()) && own.parent().equals(key.parent()))) {
+                report.lost(key.line(), describe("foreign key", key.name(), partition) + ", a single partition");
+            }
+        }
+    }
+
+    private void reportValues(DumpTable table, DumpColumn column) {
+        String what = table.name + "." + column.name;
+        if (column.type().family() != ColumnType.Family.DATE) {
+            // A column that has become text keeps these values.
+            column.zeroDateCount = 0;
+        }
+        if (column.zeroDateCount > 0) {
+            report.lost(column.line, "the zero date in " + LoadReport.count(column.zeroDateCount, "row") + " of " + what + ", which becomes NULL");
+        }
+        if (column.infinityCount > 0 && column.type().family() != ColumnType.Family.TEXT) {
+            report.lost(column.line, "infinity in " + LoadReport.count(column.infinityCount, "row") + " of " + what
+                    + ", which becomes the year 999999999 or -999999999");
+        }
+        if (column.rounded != null) {
+            report.lost(column.line, "digits of " + column.rounded + ": " + what + " has " + column.existingScale + " decimal places");
+        }
+        if (column.computed && column.hasValue) {
+            report.lost(column.line, "the values of " + what + ": its table computes its own");
+        }
     }
 
     /** Creates what the rows need. */
     void beforeRows() {
-        CaseConflicts.resolve(schema);
-        dropObjects();
         Map<String, Long> schemas = new HashMap<>(schema.schemaLines);
         schema.tables.forEach((name, table) -> schemas.putIfAbsent(name.schema(), table.line));
         schema.views.forEach((name, view) -> schemas.putIfAbsent(name.schema(), view.line()));
@@ -71,7 +142,7 @@ final class SchemaWriter {
     }
 
     /** Drops without CASCADE, so that the dump removes no view or foreign key that it does not restore. */
-    private void dropObjects() {
+    void dropObjects() {
         List<ObjectName> views = dropped("VIEW");
         while (!views.isEmpty()) {
             // A view can be dropped after the views that use it.
@@ -102,14 +173,6 @@ final class SchemaWriter {
 
     private void createTable(DumpTable table) {
         target.useTimeZone(table.timeZone, table.line);
-        TableKey key = table.primaryKey();
-        if (key != null && key.columns().stream().map(table.columns::get).anyMatch(SchemaWriter::storesNull)) {
-            report.changed(
-                    key.line(), "the primary key of " + table.name + " is a unique key, because it contains NULL");
-            table.keys.set(
-                    table.keys.indexOf(key),
-                    new TableKey(KeyKind.UNIQUE, key.name(), key.columns(), key.orderedSql(), true, key.line()));
-        }
         String start = table.columns.values().stream()
                 .map(column -> column(table, column))
                 .collect(Collectors.joining(", ", "CREATE TABLE " + table.name.sql() + " (", ""));
@@ -136,14 +199,9 @@ final class SchemaWriter {
 
     private String column(DumpTable table, DumpColumn column) {
         String what = table.name + "." + column.name;
-        reportType(column, what);
         StringBuilder sql =
                 new StringBuilder(quoted(column.name) + " " + column.type().sql());
         boolean notNull = column.notNull && column.zeroDateCount == 0;
-        if (column.identity != null && column.type().family() != ColumnType.Family.INTEGER) {
-            report.leftOut(column.line, "the automatic numbers of " + what);
-            column.identity = null;
-        }
         if (column.identity != null) {
             sql.append(" GENERATED ").append(column.identity).append(" AS IDENTITY");
             sql.append(column.identityOptions.isEmpty() ? "" : " (" + column.identityOptions + ")");
@@ -157,18 +215,18 @@ final class SchemaWriter {
         } else if (column.defaultValue != null) {
             DumpValue value = LiteralParser.parse(column.defaultValue, schema.dialect);
             if (column.isZeroDate(value)) {
-                report.changed(column.line, "the default of " + what + " is NULL instead of the zero date");
+                report.leftOut(column.line, "the zero date as the default of " + what, table.omitsValuesOf(column));
                 notNull = false;
             } else if (value.kind() != DumpValue.Kind.NULL) {
                 String literal = value.isLiteral() ? column.type().literal(value, schema.dialect) : null;
                 String expression = literal != null
                         ? literal
-                        : expression(table, column, column.defaultValue, "the default of " + what);
+                        : expression(table, column, column.defaultValue, "the default of " + what, table.omitsValuesOf(column));
                 sql.append(expression == null ? "" : " DEFAULT (" + expression + ")");
             }
         }
         if (column.onUpdate != null) {
-            String expression = expression(table, column, column.onUpdate, "ON UPDATE of " + what);
+            String expression = expression(table, column, column.onUpdate, "ON UPDATE of " + what, false);
             sql.append(expression == null ? "" : " ON UPDATE " + expression);
         }
         sql.append(column.comment == null ? "" : " COMMENT " + ColumnType.toSql(column.comment));
@@ -176,20 +234,22 @@ final class SchemaWriter {
     }
 
     private String generation(DumpTable table, DumpColumn column, String name) {
-        String what = "the expression of " + name
-                + (column.hasValue
-                        ? ", which keeps the values of the dump"
-                        : table.hasRows ? ", which is NULL because the dump has no values for it" : "");
+        boolean isNeeded = table.omitsValuesOf(column) || (table.rowCount > 0 && !column.hasValue);
+        String what = isNeeded
+                ? "the values of " + name + ", which the dump leaves to its expression"
+                : "the expression of " + name + (column.hasValue ? ", which keeps the values of the dump" : "");
+        // A unique key on a column that stays NULL would accept each new row.
+        boolean isLoss = isNeeded || table.hasUniqueKeyWith(column);
         for (DumpToken token : column.generated) {
             DumpColumn used = token.isName() ? table.columns.get(schema.name(token)) : null;
             if (used != null
                     && used.type().family() != used.source.candidates().get(0).family()
                     && !used.isUntyped()) {
-                report.leftOut(column.line, what + ": " + used.name + " has values of another type");
+                report.leftOut(column.line, what + ": " + used.name + " has values of another type", isLoss);
                 return null;
             }
         }
-        return expression(table, column, column.generated, what);
+        return expression(table, column, column.generated, what, isLoss);
     }
 
     private void reportType(DumpColumn column, String what) {
@@ -201,21 +261,12 @@ final class SchemaWriter {
         } else if (!column.source.known() || column.source.name().matches(".*(geom|point|polygon|linestring).*")) {
             report.changed(column.line, type + " instead of " + column.source.name());
         }
-        if (column.type().family() != ColumnType.Family.DATE) {
-            // A column that has become text keeps these values.
-            column.zeroDateCount = 0;
-        } else if (column.infinityCount > 0) {
-            report.changed(
-                    column.line,
-                    what + " has the year 999999999 or -999999999 instead of infinity in "
-                            + LoadReport.count(column.infinityCount, "row"));
-        }
     }
 
     /** Returns an expression of a column as SQL. Returns null and lists it if the database rejects it. */
-    private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what) {
+    private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what, boolean isLoss) {
         String sql =
-                translate(() -> ExpressionTranslator.translateValue(tokens, schema, table, column), column.line, what);
+                translate(() -> ExpressionTranslator.translateValue(tokens, schema, table, column), column.line, what, isLoss);
         if (sql == null) {
             return null;
         }
@@ -225,11 +276,11 @@ final class SchemaWriter {
         // A query without rows takes no value from a sequence.
         String trial = "SELECT CAST((" + sql + ") AS " + column.type().sql() + ") FROM (SELECT " + row + ")"
                 + (sql.contains("NEXT VALUE FOR") ? " WHERE FALSE" : "");
-        return succeeded(target.attempt(trial, column.line), column.line, what) ? sql : null;
+        return succeeded(target.attempt(trial, column.line), column.line, what, isLoss) ? sql : null;
     }
 
     /** Returns null and lists the expression unless it is known to keep its meaning. */
-    private String translate(Supplier<Translation> translation, long line, String what) {
+    private String translate(Supplier<Translation> translation, long line, String what, boolean isLoss) {
         String problem;
         try {
             Translation result = translation.get();
@@ -240,13 +291,13 @@ final class SchemaWriter {
         } catch (DumpException e) {
             problem = e.getMessage();
         }
-        report.leftOut(line, what + ": " + problem);
+        report.leftOut(line, what + ": " + problem, isLoss);
         return null;
     }
 
-    private boolean succeeded(SQLException rejection, long line, String what) {
+    private boolean succeeded(SQLException rejection, long line, String what, boolean isLoss) {
         if (rejection != null) {
-            report.leftOut(line, what, rejection);
+            report.leftOut(line, what + ": " + LoadReport.reason(rejection), isLoss);
         }
         return rejection == null;
     }
@@ -265,7 +316,8 @@ final class SchemaWriter {
                         + (name == null ? "" : new ObjectName(table.name.schema(), name).sql()) + " ON "
                         + table.name.sql() + " (" + key.orderedSql() + ")";
         });
-        succeeded(rejection, key.line(), describe(key.kind() == KeyKind.INDEX ? "index" : "key", key.name(), table));
+        boolean isUnique = key.kind() != KeyKind.INDEX;
+        succeeded(rejection, key.line(), describe(isUnique ? "key" : "index", key.name(), table), isUnique && !isNameInUse(rejection));
     }
 
     /** Runs a statement that names an index or constraint. The dialects need such names to be unique only in a table. */
@@ -303,7 +355,7 @@ final class SchemaWriter {
         schema.sequences.forEach((name, sequence) -> {
             if (sequence.column == null && sequence.nextValue != null) {
                 String sql = "ALTER SEQUENCE " + name.sql() + " RESTART WITH " + sequence.nextValue;
-                succeeded(target.attempt(sql, sequence.line), sequence.line, "the position of the sequence " + name);
+                succeeded(target.attempt(sql, sequence.line), sequence.line, "the position of the sequence " + name, false);
             }
         });
         for (DumpTable table : schema.storedTables()) {
@@ -311,35 +363,22 @@ final class SchemaWriter {
             table.columns.values().forEach(column -> compareGenerated(table, column));
             table.keys.stream().filter(key -> key.kind() == KeyKind.INDEX).forEach(key -> createKey(table, key));
             table.checks.forEach(check -> createCheck(table, check));
-            table.foreignKeys.forEach(key -> createForeignKey(table, key));
-            for (DumpColumn column : table.columns.values()) {
-                if (column.zeroDateCount > 0) {
-                    report.changed(
-                            column.line,
-                            table.name + "." + column.name + " has NULL instead of the zero date in "
-                                    + LoadReport.count(column.zeroDateCount, "row"));
-                }
-            }
         }
-        for (DumpTable partition : schema.tables.values()) {
-            if (partition.partitionOf != null && !(partition.foreignKeys.isEmpty() && partition.keys.isEmpty())) {
-                report.leftOut(partition.line, "the keys and indexes of single partitions of " + partition.root().name);
-            }
-        }
-        views.create(Long.MAX_VALUE);
-        views.runEach();
+        createForeignKeys();
+    }
+
+    void createForeignKeys() {
+        schema.storedTables().forEach(table -> table.foreignKeys.forEach(key -> createForeignKey(table, key)));
     }
 
     /** Lets the database compute a column only if it arrives at the values of the dump. */
     private void compareGenerated(DumpTable table, DumpColumn column) {
         String name = table.name + "." + column.name;
-        if (column.computed && column.hasValue) {
-            report.changed(column.line, name + " has the values that its table computes, not those of the dump");
-        }
         if (column.uncheckedGeneration == null) {
             return;
         }
         String what = "the expression of " + name + ", which keeps the values of the dump";
+        boolean isLoss = table.omitsValuesOf(column) || table.hasUniqueKeyWith(column);
         String type = column.type().sql();
         // A row may also leave the value to the expression.
         String differs =
@@ -347,17 +386,17 @@ final class SchemaWriter {
                         + column.uncheckedGeneration + ") AS " + type + ")"
                         + (column.hasNull ? "" : " AND " + quoted(column.name) + " IS NOT NULL") + " LIMIT 1";
         boolean[] hasOthers = {false};
-        if (!succeeded(target.attempt(differs, column.line, () -> hasOthers[0] = true), column.line, what)) {
+        if (!succeeded(target.attempt(differs, column.line, () -> hasOthers[0] = true), column.line, what, isLoss)) {
             return;
         }
         if (hasOthers[0]) {
-            report.leftOut(column.line, what + ": Flotilla computes other values");
+            report.leftOut(column.line, what + ": Flotilla computes other values", isLoss);
             return;
         }
         String alter = "ALTER TABLE " + table.name.sql() + " ALTER COLUMN " + quoted(column.name) + " " + type
                 + " GENERATED ALWAYS AS (" + column.uncheckedGeneration + ")" + (column.notNull ? " NOT NULL" : "")
                 + (column.comment == null ? "" : " COMMENT " + ColumnType.toSql(column.comment));
-        succeeded(target.attempt(alter, column.line), column.line, what);
+        succeeded(target.attempt(alter, column.line), column.line, what, isLoss);
     }
 
     /** Moves the identity columns of a table past their rows, and to the position that the dump names. */
@@ -384,7 +423,7 @@ final class SchemaWriter {
                 succeeded(
                         target.attempt(sql, column.line),
                         column.line,
-                        "the next number of " + table.name + "." + column.name);
+                        "the next number of " + table.name + "." + column.name, false);
             }
         }
     }
@@ -395,14 +434,14 @@ final class SchemaWriter {
                 () -> ExpressionTranslator.translate(
                         check.condition(), schema, table.name.schema(), check.valueColumn(), List.of(table)),
                 check.line(),
-                what);
+                what, false);
         if (condition != null) {
             String add = "ALTER TABLE " + table.name.sql() + " ADD ";
             String own = check.valueColumn() == null ? check.name() : null;
             succeeded(
                     named(table, own, check.line(), name -> add + constraint(name) + "CHECK (" + condition + ")"),
                     check.line(),
-                    what);
+                    what, false);
         }
     }
 
@@ -420,11 +459,14 @@ final class SchemaWriter {
         }
         String what = describe("foreign key", key.name(), table);
         if (rejection != null && PARENT_MISSING.equals(rejection.getSQLState())) {
-            report.leftOut(key.line(), what + ": some of its rows have no parent in " + key.parent());
-        } else if (rejection != null && NO_UNIQUE_CONSTRAINT.equals(rejection.getSQLState())) {
-            report.leftOut(key.line(), what + ": its columns in " + key.parent() + " have no unique key");
+            // As in the source, these rows stay, and the key holds for each later change.
+            report.changed(key.line(), what + " has rows without a parent in " + key.parent() + "; 'flotilla check' lists them");
+            rejection = named(table, key.name(), key.line(), name -> statement.apply(name) + " NOCHECK");
+        }
+        if (rejection != null && NO_UNIQUE_CONSTRAINT.equals(rejection.getSQLState())) {
+            report.lost(key.line(), what + ": its columns in " + key.parent() + " have no unique key");
         } else {
-            succeeded(rejection, key.line(), what);
+            succeeded(rejection, key.line(), what, !isNameInUse(rejection));
         }
     }
 

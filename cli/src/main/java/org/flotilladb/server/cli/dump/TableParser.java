@@ -4,6 +4,7 @@ import static org.flotilladb.server.cli.dump.syntax.DumpDialect.MYSQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.POSTGRESQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
 
+import java.util.Locale;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -136,7 +137,7 @@ final class TableParser {
                 table.comment = in.next().text();
             } else if (in.accept("COLLATE")) {
                 in.accept("=");
-                collation(null, in);
+                table.ignoresCase = collation(null, in);
             } else if (in.accept("PARTITION", "BY") && schema.dialect == MYSQL) {
                 report.leftOut(line, "the partitioning of " + table.name);
                 return;
@@ -153,7 +154,7 @@ final class TableParser {
     private void element(DumpTable table, TokenCursor in, boolean replaces) {
         boolean isConstraint = in.peek().isIn(CONSTRAINTS)
                 || (schema.dialect == MYSQL && (in.peek().isIn(MYSQL_KEYS) || in.at("PERIOD", "FOR")))
-                || (schema.dialect == POSTGRESQL && (in.at("EXCLUDE", "USING") || in.at("NOT", "NULL")));
+                || (schema.dialect == POSTGRESQL && (in.at("EXCLUDE", "USING") || in.at("EXCLUDE", "(") || in.at("NOT", "NULL")));
         if (isConstraint) {
             do {
                 constraint(table, in);
@@ -214,10 +215,12 @@ final class TableParser {
                 column.identity = "BY DEFAULT";
             } else if (in.at("GENERATED") || in.at("AS")) {
                 generated(table, column, in);
+            } else if (schema.dialect == MYSQL && in.accept("BINARY")) {
+                column.ignoresCase = false;
             } else if (in.accept("COMMENT")) {
                 column.comment = in.next().text();
             } else if (in.accept("COLLATE")) {
-                collation(column, in);
+                column.ignoresCase = collation(column, in);
             } else {
                 option(table, in);
             }
@@ -238,15 +241,21 @@ final class TableParser {
         }
     }
 
-    private void collation(DumpColumn column, TokenCursor in) {
+    /** Returns whether it is one of MySQL that ignores case. */
+    private boolean collation(DumpColumn column, TokenCursor in) {
         long line = in.line();
         List<DumpToken> path = in.path();
         String name = path.get(path.size() - 1).text();
         if (column != null && name.equalsIgnoreCase("NOCASE")) {
             column.ignoreCase(caseConflicts);
         } else if (!name.matches("(?i).*_bin|binary|C|POSIX|default")) {
-            report.leftOut(line, "the collation " + name + ": case and accents matter when strings are compared");
+            report.leftOut(line, "the collation " + name + ": accents matter when strings are compared, and so does case"
+                    + (schema.dialect == MYSQL ? " outside of unique keys" : ""));
+            if (column != null && schema.looseCollations.contains(name.toLowerCase(Locale.ROOT))) {
+                column.looseCollation = name;
+            }
         }
+        return name.toLowerCase(Locale.ROOT).endsWith("_ci");
     }
 
     private void generated(DumpTable table, DumpColumn column, TokenCursor in) {
@@ -331,7 +340,7 @@ final class TableParser {
             String keyName = in.at("(") || in.at("USING") ? name : schema.name(in.name());
             key(table, kind, keyName, distinct, in);
         } else if (!in.atEnd()) {
-            report.leftOut(line, DumpToken.excerpt(in.rest()) + " of the table " + table.name);
+            report.leftOut(line, DumpToken.excerpt(in.rest()) + " of the table " + table.name, in.at("EXCLUDE"));
             in.until(Set.of());
         }
     }
@@ -345,7 +354,7 @@ final class TableParser {
         while (in.at("ON", "DELETE") || in.at("ON", "UPDATE") || in.at("MATCH")) {
             if (in.accept("MATCH")) {
                 if (in.next().is("FULL") && columns.size() > 1) {
-                    report.leftOut(line, "MATCH FULL of a foreign key of " + table.name);
+                    report.lost(line, "MATCH FULL of a foreign key of " + table.name);
                 }
                 continue;
             }
@@ -354,7 +363,7 @@ final class TableParser {
                 actions.append(' ').append(in.next().keyword());
             }
             if (in.at("(")) {
-                report.leftOut(line, "a foreign key of " + table.name + " whose action sets only some columns");
+                report.lost(line, "a foreign key of " + table.name + " whose action sets only some columns");
                 return;
             }
         }
@@ -390,7 +399,7 @@ final class TableParser {
             boolean prefix =
                     schema.dialect == MYSQL && first.isName() && item.peek(1).is("(");
             if (prefix && kind != KeyKind.INDEX) {
-                report.changed(line, what + " compares whole values instead of their start");
+                report.lost(line, "the prefix in " + what + ": Flotilla compares whole values");
             }
             item.skip();
             if (!(first.isName() || first.isString())
@@ -400,7 +409,7 @@ final class TableParser {
             }
             String column = table.column(schema.name(first), line).name;
             columns.add(column);
-            ordered.add(SqlNames.quoted(column) + direction(item, kind, what));
+            ordered.add(SqlNames.quoted(column) + direction(item, kind, table.columns.get(column), what));
         }
         TokenCursor rest = new TokenCursor(in.rest(), line);
         boolean distinct = nullsDistinct && !rest.skipPast("NULLS", "NOT", "DISTINCT");
@@ -408,21 +417,25 @@ final class TableParser {
             obstacle = "it is a partial index";
         }
         if (obstacle != null) {
-            report.leftOut(line, what + ": " + obstacle);
+            report.leftOut(line, what + ": " + obstacle, kind != KeyKind.INDEX);
         } else {
             table.keys.add(new TableKey(kind, name, columns, String.join(", ", ordered), distinct, line));
         }
     }
 
-    private String direction(TokenCursor in, KeyKind kind, String what) {
+    private String direction(TokenCursor in, KeyKind kind, DumpColumn column, String what) {
         StringBuilder sql = new StringBuilder();
         while (!in.atEnd()) {
             if (in.accept("DESC")) {
                 sql.append(" DESC");
             } else if (in.accept("NULLS")) {
                 sql.append(" NULLS ").append(in.next().keyword());
-            } else if (in.accept("COLLATE", "NOCASE") && kind != KeyKind.INDEX) {
-                report.leftOut(in.line(), "COLLATE NOCASE in " + what);
+            } else if (in.accept("COLLATE")) {
+                String name = in.path().getLast().text();
+                boolean isKept = name.equalsIgnoreCase("NOCASE") && column.type().ignoresCase();
+                if (kind != KeyKind.INDEX && !isKept && schema.looseCollations.contains(name.toLowerCase(Locale.ROOT))) {
+                    report.lost(in.line(), "COLLATE " + name + " in " + what);
+                }
             } else {
                 in.skip();
             }
@@ -466,7 +479,7 @@ final class TableParser {
         } else if (in.accept("ATTACH", "PARTITION")) {
             DumpTable partition = schema.findTable(schema.objectName(in.path()), line);
             if (partition == null
-                    || partition.hasRows
+                    || partition.rowCount > 0
                     || partition.existsInTarget()
                     || table.root().equals(partition)) {
                 return false;

@@ -178,6 +178,21 @@ final class TargetDatabase {
         return objects;
     }
 
+    /** Returns a CREATE TABLE with the types and the unique keys of an existing table. */
+    String outline(ObjectName name, long line) {
+        String ofTable = " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?";
+        List<String> elements = new ArrayList<>();
+        String columns = "SELECT COLUMN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER)"
+                + " FROM INFORMATION_SCHEMA.COLUMNS" + ofTable;
+        query(columns, line, name.schema(), name.name()).forEach(row -> elements.add(SqlNames.quoted(row[0]) + " " + row[1]));
+        String keys = "SELECT CONSTRAINT_TYPE, LISTAGG(QUOTE_IDENT(COLUMN_NAME)) WITHIN GROUP (ORDER BY ORDINAL_POSITION)"
+                + " FROM (SELECT * FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable + ") c"
+                + " JOIN INFORMATION_SCHEMA.KEY_COLUMN_USAGE USING (CONSTRAINT_SCHEMA, CONSTRAINT_NAME)"
+                + " WHERE CONSTRAINT_TYPE <> 'FOREIGN KEY' GROUP BY c.CONSTRAINT_NAME, CONSTRAINT_TYPE";
+        query(keys, line, name.schema(), name.name()).forEach(row -> elements.add(row[0] + " (" + row[1] + ")"));
+        return "CREATE TABLE " + name.sql() + " (" + String.join(", ", elements) + ")";
+    }
+
     /** Describes an existing table, for a dump that has only its rows. */
     DumpTable describe(ObjectName name, long line, TypeTranslator types, DumpDialect dialect) {
         DumpTable table = new DumpTable(name, line, 0);
@@ -187,8 +202,11 @@ final class TargetDatabase {
             for (int i = 1; i <= columns.getColumnCount(); i++) {
                 String typeName = columns.getColumnTypeName(i);
                 SourceType type = new SourceType(typeName, List.of(types.existing(typeName)), true, List.of());
-                table.columns.put(
-                        columns.getColumnName(i), new DumpColumn(columns.getColumnName(i), line, type, dialect));
+                DumpColumn column = new DumpColumn(columns.getColumnName(i), line, type, dialect);
+                if (typeName.matches("NUMERIC|DECIMAL|TIME.*|INTERVAL.*SECOND")) {
+                    column.existingScale = columns.getScale(i);
+                }
+                table.columns.put(column.name, column);
             }
             try (ResultSet key = connection.getMetaData().getPrimaryKeys(null, name.schema(), name.name())) {
                 table.hasExistingKey = key.next();

@@ -4,6 +4,7 @@
  * <ol>
  *   <li>The first reading changes nothing. It collects all definitions, and chooses for each column a type that holds
  *       all its values. So a dump that is cut off leaves the database as it was.
+ *   <li>A rehearsal finds what the load would lose. Unless the user accepts that, the load ends here.
  *   <li>The loader creates the tables with their keys and indexes. A primary key becomes the row number only in an
  *       empty table, and pg_dump writes it after the rows.
  *   <li>The second reading inserts the rows in batches, by the job of an import.

@@ -83,15 +83,16 @@ class DumpLoaderTest {
                 CREATE UNIQUE INDEX some_names ON public."Crew" USING btree (name) WHERE (id > 1);
                 ALTER TABLE ONLY shop."order" ADD CONSTRAINT fk FOREIGN KEY (crew) REFERENCES public."Crew"(id);
                 """;
-        load("postgresql", dump);
+        loadWithLosses("postgresql", dump);
         assertEquals("""
                 Loaded 2 rows into 2 tables from dump.sql:
                   1  CREW
                   1  SHOP.ORDER
+                Lost:
+                  line 25: the unique index SOME_NAMES of CREW: it is a partial index
                 Left out:
                   line 7: the function public.f
-                  line 25: the unique index SOME_NAMES of CREW: it is a partial index
-                """, load("postgresql", dump));
+                """, loadWithLosses("postgresql", dump));
         assertEquals(
                 "7|a\tb\\N|[x,y, null]|00ff|{\"a\":1}|2024-01-01 10:00:00+02|INTERVAL '1 02:00:00' DAY TO SECOND|-0043-03-15",
                 run("SELECT _ROWID_, name, tags, RAWTOHEX(photo), data, seen, rest, \"DAY\" FROM crew"));
@@ -104,7 +105,7 @@ class DumpLoaderTest {
 
     @Test
     void nocaseKeyKeepsValuesThatDifferBeyondAscii() throws Exception {
-        String report = load("sqlite", """
+        String report = loadWithLosses("sqlite", """
                 CREATE TABLE w(word TEXT COLLATE NOCASE PRIMARY KEY, other TEXT COLLATE NOCASE UNIQUE);
                 INSERT INTO w VALUES('Ö', 'Ö'), ('ö', 'öl');
                 CREATE TABLE c(word TEXT COLLATE NOCASE REFERENCES w ON DELETE CASCADE);
@@ -136,13 +137,14 @@ class DumpLoaderTest {
                 Loaded 2 rows into 2 tables from dump.sql:
                   1  A
                   1  B
+                Lost:
+                  line 4: the zero date in 1 row of A.D, which becomes NULL
                 Changed:
-                  line 4: A.D has NULL instead of the zero date in 1 row
                   line 7: B.N has the type NUMERIC(20, 0) because of the value 18446744073709551615 in line 8
                   line 7: I of B is named B_I, because the name is in use
                 Left out:
                   line 11: the trigger t
-                """, shell(0, dump.getBytes(ISO_8859_1), "--dialect", "mysql"));
+                """, shell(0, dump.getBytes(ISO_8859_1), "--dialect", "mysql", "--accept-losses"));
         assertEquals(
                 "0|00ff27|FALSE|null|2024-01-01 10:00:00+02", run("SELECT id, RAWTOHEX(raw), \"ON\", d, at FROM a"));
         assertEquals("TRUE|null", run("SELECT * FROM v"));
@@ -186,7 +188,8 @@ class DumpLoaderTest {
                 COMMIT;
                 """);
         assertTrue(report.contains("line 2: T.N has the type VARCHAR because of the value 'many' in line 5"), report);
-        assertTrue(report.contains("line 3: a foreign key of T: some of its rows have no parent in T"), report);
+        assertTrue(report.contains("line 3: a foreign key of T has rows without a parent in T"), report);
+        assertThrows(SQLException.class, () -> run("UPDATE t SET parent = 8 WHERE id = 2"));
         assertEquals("1|0.99|007|2\nmany|1.234|7|4", run("SELECT n, price, code, twice FROM t ORDER BY id"));
         assertEquals("2", run("SELECT * FROM outer_view"));
         assertEquals("9|TRUE", run("SELECT id, at IS NOT NULL FROM FINAL TABLE (INSERT INTO t DEFAULT VALUES)"));
@@ -265,7 +268,7 @@ class DumpLoaderTest {
 
     @Test
     void generatedColumnsKeepValuesOfPostgres() throws Exception {
-        String report = load("postgresql", """
+        String report = loadWithLosses("postgresql", """
                 CREATE TABLE t (n integer, missing integer, d date, v text,
                     a double precision GENERATED ALWAYS AS (log((n)::double precision)) STORED,
                     b integer GENERATED ALWAYS AS (GREATEST(missing, 3)) STORED,
@@ -279,7 +282,7 @@ class DumpLoaderTest {
 
     @Test
     void expressionsKeepTheirMeaningOrAreListed() throws Exception {
-        String report = load("postgresql", """
+        String report = loadWithLosses("postgresql", """
                 CREATE FUNCTION public.quarter(d date) RETURNS integer LANGUAGE sql AS $$ select 9 $$;
                 CREATE TABLE public.t (id integer, weight numeric, sent date, city text,
                     label text GENERATED ALWAYS AS (((weight)::text || ' kg'::text)) STORED,
@@ -299,7 +302,7 @@ class DumpLoaderTest {
         assertEquals("1|A&B,Köln", run("SELECT * FROM first, cities"));
         assertThrows(SQLException.class, () -> run("INSERT INTO t (city) VALUES ('a' || CHAR(10))"));
         for (String part : List.of(
-                "T.LABEL, which is NULL because the dump has no values for it: the conversion of WEIGHT to text",
+                "T.LABEL, which the dump leaves to its expression: the conversion of WEIGHT to text",
                 "it calls the function quarter of the dump",
                 "the function right may have another result",
                 "the default of T.STAMP: the function to_char",
@@ -348,7 +351,7 @@ class DumpLoaderTest {
 
     @Test
     void defaultsKeepTheirTimesAndZones() throws Exception {
-        load("postgresql", """
+        loadWithLosses("postgresql", """
                 CREATE TABLE t (id int, a timestamp DEFAULT '2024-1-2 03:04', b timestamptz DEFAULT '0044-03-15 10:00:00+00:53:28 BC',
                     c timetz DEFAULT '01:02+03', d date DEFAULT '12345-01-01', e timestamp[] DEFAULT '{2024-01-02,infinity}');
                 INSERT INTO t (id) VALUES (1);
@@ -387,11 +390,57 @@ class DumpLoaderTest {
         assertTrue(run("SELECT made FROM d").matches("\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+            postgresql @ the values of T.B       @ (a text, b text GENERATED ALWAYS AS (initcap(a)) STORED); INSERT INTO t (a) VALUES ('x')
+            postgresql @ the default of T.B      @ (a text, b text DEFAULT initcap('x')); INSERT INTO t (a) VALUES ('x')
+            postgresql @ the expression of T.B   @ (a text, b text GENERATED ALWAYS AS (initcap(a)) STORED UNIQUE)
+            postgresql @ large objects           @ (a oid); SELECT pg_catalog.lo_create('1')
+            postgresql @ infinity in 1 row       @ (a date); INSERT INTO t VALUES ('infinity')
+            postgresql @ indexes an expression   @ (a text); CREATE UNIQUE INDEX u ON t (lower(a))
+            postgresql @ a partial index         @ (a int); CREATE UNIQUE INDEX u ON t (a) WHERE a > 1
+            postgresql @ EXCLUDE                 @ (a int); ALTER TABLE t ADD CONSTRAINT e EXCLUDE USING gist (a WITH =)
+            postgresql @ MATCH FULL              @ (a int, b int, UNIQUE (a, b), FOREIGN KEY (b, a) REFERENCES t (a, b) MATCH FULL)
+            postgresql @ a single partition      @ (a int) PARTITION BY LIST (a); CREATE TABLE p PARTITION OF t DEFAULT; CREATE UNIQUE INDEX u ON p (a)
+            postgresql @ COLLATE ci              @ (z int); CREATE COLLATION ci (deterministic = false); CREATE TABLE u (a text COLLATE ci UNIQUE)
+            postgresql @ what this statement     @ (a int); DO $$ BEGIN INSERT INTO t VALUES (1); END $$
+            postgresql @ have no unique key      @ (a numeric(5, 2) REFERENCES kept (n))
+            postgresql @ digits of 1.239         @ (a int); INSERT INTO kept (n) VALUES (1.239)
+            postgresql @ KEPT.S has 0 decimal    @ (a int); INSERT INTO kept (s) VALUES ('10:00:00.5')
+            mysql      @ the zero date in 1 row  @ (a date); INSERT INTO t VALUES ('0000-00-00')
+            mysql      @ the prefix in           @ (a varchar(99), UNIQUE KEY (a(9)))
+            mysql      @ have no unique key      @ (a int, b int, KEY (a), FOREIGN KEY (b) REFERENCES t (a))
+            mysql      @ key that ignores case   @ (a varchar(9) UNIQUE); INSERT INTO t VALUES ('ali'), ('alı')
+            sqlite     @ a foreign key of T      @ (a int REFERENCES missing)
+            sqlite     @ COLLATE NOCASE          @ (a text); CREATE UNIQUE INDEX u ON t (a COLLATE NOCASE)
+            sqlite     @ a key of T              @ (a text UNIQUE); INSERT INTO t VALUES ('LONG')
+            """)
+    void dumpWithALossChangesNothingUnlessTheUserAcceptsIt(String dialect, String loss, String rest) throws Exception {
+        run("CREATE TABLE t (old INT) AS VALUES 1; CREATE TABLE kept (n NUMERIC(5, 2), s TIME)");
+        String dump = "DROP TABLE t; CREATE TABLE t " + rest.replace("LONG", "x".repeat(ColumnType.MAX_INLINE_LENGTH + 1)) + ";";
+        String refusal = fail(dialect, dump);
+        assertTrue(refusal.contains(loss) && refusal.contains("Nothing was loaded. Correct the dump, or add --accept-losses"), refusal);
+        assertEquals("1|0", run("SELECT old, (SELECT COUNT(*) FROM kept) FROM t"));
+        String report = loadWithLosses(dialect, dump);
+        assertTrue(report.substring(report.indexOf("Lost:")).contains(loss), report);
+    }
+
     @Test
-    void foreignKeyToColumnsThatAreNotUniqueIsListed() throws Exception {
-        String report = load(
-                "mysql", "CREATE TABLE p (g int, KEY (g)); CREATE TABLE c (g int, FOREIGN KEY (g) REFERENCES p (g));");
-        assertTrue(report.contains("its columns in P have no unique key"), report);
+    void keysThatFlotillaKeepsAreNoLoss() throws Exception {
+        run("CREATE TABLE kept (id INT PRIMARY KEY, \"u v\" INT UNIQUE)");
+        load("postgresql", """
+                CREATE TABLE t (a int PRIMARY KEY REFERENCES kept, b int REFERENCES kept ("u v")) PARTITION BY LIST (a);
+                CREATE TABLE p PARTITION OF t DEFAULT;
+                ALTER TABLE p ADD PRIMARY KEY (a);
+                """);
+        load("mysql", """
+                CREATE TABLE u (mail varchar(9) UNIQUE, token varchar(9) COLLATE utf8mb4_bin UNIQUE) DEFAULT CHARSET=utf8mb4;
+                CREATE TABLE v (mail varchar(9), FOREIGN KEY (mail) REFERENCES u (mail));
+                INSERT INTO u VALUES ('a', 'x'), ('b', 'X');
+                INSERT INTO v VALUES ('A');
+                """);
+        assertThrows(SQLException.class, () -> run("INSERT INTO u VALUES ('B', 'y')"));
+        assertThrows(SQLException.class, () -> run("DELETE FROM u WHERE mail = 'a'"));
     }
 
     @Test
@@ -529,6 +578,10 @@ class DumpLoaderTest {
 
     private String load(String dialect, String dump) throws IOException {
         return shell(0, dump.getBytes(UTF_8), "--dialect", dialect);
+    }
+
+    private String loadWithLosses(String dialect, String dump) throws IOException {
+        return shell(0, dump.getBytes(UTF_8), "--dialect", dialect, "--accept-losses");
     }
 
     private String fail(String dialect, String dump) throws IOException {

@@ -1,0 +1,42 @@
+package org.flotilladb.server.cli.dump;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.Set;
+import org.flotilladb.server.cli.common.SqlNames;
+
+/**
+ * Creates the tables and keys of a dump in a private H2 database in memory, without rows. H2 decides which definitions Flotilla accepts, so this
+ * shows the losses of a load before it changes its database. Stateless.
+ */
+final class Rehearsal {
+    private Rehearsal() {}
+
+    /** Returns a report with all losses, also those that the first reading has found. */
+    static LoadReport run(DumpSchema schema) throws SQLException {
+        LoadReport report = schema.report.withSameLosses();
+        try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+            TargetDatabase scratch = new TargetDatabase(connection);
+            copyExistingObjects(schema, scratch);
+            SchemaWriter writer = new SchemaWriter(schema, scratch, report);
+            writer.beforeRows();
+            writer.createForeignKeys();
+        }
+        return report;
+    }
+
+    /** Copies the sequences, and the tables that the dump fills or refers to. */
+    private static void copyExistingObjects(DumpSchema schema, TargetDatabase scratch) {
+        Set<ObjectName> used = new HashSet<>(schema.tables.keySet());
+        schema.tables.values().forEach(table -> table.foreignKeys.forEach(key -> used.add(key.parent())));
+        schema.existing.forEach((name, kind) -> {
+            boolean isTable = kind.equals("TABLE") && used.contains(name);
+            if ((isTable || kind.equals("SEQUENCE")) && !schema.dropLines.containsKey(name)) {
+                scratch.require("CREATE SCHEMA IF NOT EXISTS " + SqlNames.quoted(name.schema()), 1);
+                scratch.require(isTable ? schema.target.outline(name, 1) : "CREATE SEQUENCE " + name.sql(), 1);
+            }
+        });
+    }
+}
