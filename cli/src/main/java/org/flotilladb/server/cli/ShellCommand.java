@@ -1,13 +1,8 @@
 package org.flotilladb.server.cli;
 
-import org.flotilladb.server.cli.dump.syntax.DumpFile;
-import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.base.DecodedText.UndecodableException;
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.zip.ZipException;
+import org.flotilladb.base.DecodedText.UndecodableException;
 import org.flotilladb.engine.Progress;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
@@ -27,6 +25,7 @@ import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.dump.DumpLoader;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpFile;
 import org.flotilladb.server.cli.shell.CancelSignal;
 import org.flotilladb.server.cli.shell.ShellConnection;
 import org.flotilladb.server.cli.shell.ShellScript;
@@ -178,7 +177,9 @@ final class ShellCommand implements Callable<Integer> {
             return SourceFile.copy("standard input", System.in);
         }
         if (sources.stream().allMatch(source -> source.file == null)) {
-            String text = sources.stream().map(source -> EncodingOption.checkArgument(source.command) + "\n;").collect(Collectors.joining("\n"));
+            String text = sources.stream()
+                    .map(source -> EncodingOption.checkArgument(source.command) + "\n;")
+                    .collect(Collectors.joining("\n"));
             return SourceFile.copy("-c", new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
         if (sources.size() > 1) {

@@ -1,8 +1,8 @@
 package org.flotilladb.server.cli;
 
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.shell.ShellSession;
 import org.flotilladb.server.cli.shell.output.OutputFormat;
@@ -38,10 +38,7 @@ final class ShellOptions {
             description = "Set a variable, as \\set does. May be given several times.")
     private List<String> variables = new ArrayList<>();
 
-    @Option(
-            names = "--encoding",
-            paramLabel = "NAME",
-            description = EncodingOption.DESCRIPTION)
+    @Option(names = "--encoding", paramLabel = "NAME", description = EncodingOption.DESCRIPTION)
     private String encoding;
 
     /** Null unless it is given. */

@@ -14,10 +14,8 @@ final class SeparatorCheck {
 
     /** Throws if H2 would read several columns as one. */
     static void check(String text, String name) throws CsvException {
-        List<String> lines = text.lines()
-                .filter(line -> !line.isBlank())
-                .limit(MAX_LINES)
-                .toList();
+        List<String> lines =
+                text.lines().filter(line -> !line.isBlank()).limit(MAX_LINES).toList();
         if (lines.isEmpty() || count(lines.get(0), ',') > 0) {
             return;
         }

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.factory;
 
-import java.util.function.Supplier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.util.function.Supplier;
 import org.flotilladb.base.TemporaryFile;
 import org.flotilladb.engine.internal.lob.SpooledLob;
 import org.h2.store.DataHandler;

@@ -1,6 +1,5 @@
 package org.flotilladb.junit;
 
-import org.flotilladb.base.DecodedText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,8 +7,6 @@ import java.lang.reflect.Modifier;
 import java.net.JarURLConnection;
 import java.net.URI;
 import java.net.URL;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -17,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import javax.sql.DataSource;
+import org.flotilladb.base.DecodedText;
 import org.flotilladb.server.node.testing.DisposableDatabase;
 import org.flotilladb.server.node.testing.DisposableDatabase.Template;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;

@@ -9,7 +9,6 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -116,7 +115,9 @@ class ScriptsWithDdlTest {
         try (PreparedStatement run = statement.getConnection().prepareStatement("RUNSCRIPT FROM ?")) {
             for (int id = 1; id <= 2; id++) {
                 String sql = "UPDATE mails SET body = '" + body + "' WHERE id = " + id;
-                run.setString(1, Files.writeString(directory.resolve(id + ".sql"), sql).toString());
+                run.setString(
+                        1,
+                        Files.writeString(directory.resolve(id + ".sql"), sql).toString());
                 run.execute();
             }
         }

@@ -30,8 +30,9 @@ public final class EncodingOption {
     /** Java has replaced the invalid bytes of an argument before the command sees it. */
     public static String checkArgument(String argument) {
         if (argument.indexOf('\ufffd') >= 0) {
-            throw new UsageException("an argument has bytes that are not in UTF-8, or the character U+FFFD that replaces them;"
-                    + " put the SQL into a file, and run it with -f FILE --encoding NAME");
+            throw new UsageException(
+                    "an argument has bytes that are not in UTF-8, or the character U+FFFD that replaces them;"
+                            + " put the SQL into a file, and run it with -f FILE --encoding NAME");
         }
         return argument;
     }

@@ -1,11 +1,11 @@
 package org.flotilladb.server.cli.dump;
 
-import org.flotilladb.server.cli.dump.syntax.DumpDialect;
-import java.util.function.BiConsumer;
-import java.util.Objects;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 
 /**
  * Decides which keys ignore case. VARCHAR_IGNORECASE confuses some texts that the source tells apart: SQLite's NOCASE folds only ASCII, and MySQL
@@ -92,7 +92,8 @@ final class CaseConflicts {
     }
 
     private static void reportConflict(DumpSchema schema, DumpTable table, DumpColumn column) {
-        String what = table.name + "." + column.name + (column.type().ignoresCase() ? " ignores case" : " is case-sensitive")
+        String what = table.name + "." + column.name
+                + (column.type().ignoresCase() ? " ignores case" : " is case-sensitive")
                 + " for all letters: VARCHAR_IGNORECASE may confuse " + column.caseConflict + " with another value";
         if (table.hasUniqueKeyWith(column)) {
             schema.report.lost(column.line, "a unique key that ignores case, because " + what);

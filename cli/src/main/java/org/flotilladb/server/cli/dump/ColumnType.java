@@ -329,7 +329,8 @@ record ColumnType(String sql, Family family, Form form, BiFunction<DumpValue, Du
 
     /** Whether a value of this type is or contains a date that Flotilla lacks. */
     static boolean hasInfinity(DumpValue value, DumpDialect dialect, ColumnType type) {
-        boolean isArray = type.sql.endsWith(" ARRAY") && (type.sql.startsWith("DATE") || type.sql.startsWith("TIMESTAMP"));
+        boolean isArray =
+                type.sql.endsWith(" ARRAY") && (type.sql.startsWith("DATE") || type.sql.startsWith("TIMESTAMP"));
         return isArray
                 ? value.text() != null && value.text().contains("infinity")
                 : type.family == Family.DATE && isInfinity(value, dialect);

@@ -1,22 +1,22 @@
 package org.flotilladb.server.cli.dump;
 
-import org.flotilladb.server.cli.transfer.types.DateTimeText;
-import java.util.Arrays;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
-import java.time.Duration;
-import java.math.BigDecimal;
-import org.flotilladb.server.cli.common.EncodingOption;
-import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpToken;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.transfer.types.DateTimeText;
 
 /** The definition of a column, and what the first reading has found in its values. Used by one thread. */
 final class DumpColumn {
@@ -56,6 +56,7 @@ final class DumpColumn {
     Boolean ignoresCase;
     /** Null unless it has one of {@link DumpSchema#looseCollations} that no type replaces. */
     String looseCollation;
+
     long zeroDateCount;
     long infinityCount;
     /** The last value that the preferred type could not hold, with its line. Null if there is none. */
@@ -153,11 +154,13 @@ final class DumpColumn {
     private static int scale(Object value) {
         return switch (value) {
             case BigDecimal number -> number.stripTrailingZeros().scale();
-            case Temporal time when time.isSupported(ChronoField.NANO_OF_SECOND) ->
+            case Temporal time
+            when time.isSupported(ChronoField.NANO_OF_SECOND) ->
                 scale(BigDecimal.valueOf(time.getLong(ChronoField.NANO_OF_SECOND), 9));
             case Duration duration -> scale(BigDecimal.valueOf(duration.toNanosPart(), 9));
             case String text when DateTimeText.parseStored(text) instanceof Temporal time -> scale(time);
-            case Object[] array -> Arrays.stream(array).mapToInt(DumpColumn::scale).max().orElse(0);
+            case Object[] array ->
+                Arrays.stream(array).mapToInt(DumpColumn::scale).max().orElse(0);
             case null, default -> 0;
         };
     }
@@ -190,7 +193,8 @@ final class DumpColumn {
         return new DumpException(
                 valueLine,
                 value.text() == null
-                        ? "the text for the column " + name + " is not in the encoding of the dump; " + EncodingOption.ADVICE
+                        ? "the text for the column " + name + " is not in the encoding of the dump; "
+                                + EncodingOption.ADVICE
                         : "the column " + name + " cannot hold " + value.excerpt() + "; correct the value");
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.dump;
 
-import org.flotilladb.server.cli.dump.syntax.DumpFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -15,8 +14,8 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.SqlNames;
-import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.dump.syntax.DumpFile;
 import org.flotilladb.server.cli.dump.syntax.DumpReader;
 import org.flotilladb.server.cli.dump.syntax.DumpReader.DumpStatement;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
@@ -51,11 +50,7 @@ public final class DumpLoader {
      *     for a message. It returns whether the query succeeded
      * @param err receives the report and errors
      */
-    public DumpLoader(
-            DumpFile dump,
-            Connection connection,
-            BiPredicate<String, String> queries,
-            PrintStream err)
+    public DumpLoader(DumpFile dump, Connection connection, BiPredicate<String, String> queries, PrintStream err)
             throws SQLException {
         this.dump = dump;
         this.source = dump.source();
@@ -104,7 +99,8 @@ public final class DumpLoader {
         schema.report.forbidLosses();
         if (foreseen.hasLosses()) {
             bar.close();
-            err.println("Error: " + source.name() + " has values, unique rules or foreign keys that the load would lose:");
+            err.println(
+                    "Error: " + source.name() + " has values, unique rules or foreign keys that the load would lose:");
             foreseen.printLosses(err);
             err.println("Nothing was loaded. Correct the dump, or add --accept-losses to load it without them.");
         }
@@ -141,7 +137,9 @@ public final class DumpLoader {
         ExpressionTranslator.reportDoubt(statement.tokens(), schema, statement.line(), !isQuery(in));
         if (in.at("INSERT")) {
             // Its rows may leave any column to the default.
-            schema.table(InsertTarget.of(statement, schema).name(), statement.line()).root().rowCount++;
+            schema.table(InsertTarget.of(statement, schema).name(), statement.line())
+                    .root()
+                    .rowCount++;
         }
     }
 

@@ -32,6 +32,7 @@ final class DumpTable {
 
     /** The rows that the first reading has found. */
     long rowCount;
+
     long loadedRowCount;
     /** Whether the table exists in the target database with a primary key. */
     boolean hasExistingKey;
@@ -97,7 +98,8 @@ final class DumpTable {
     }
 
     boolean hasUniqueKeyWith(DumpColumn column) {
-        return keys.stream().anyMatch(key -> key.kind() != KeyKind.INDEX && key.columns().contains(column.name));
+        return keys.stream()
+                .anyMatch(key -> key.kind() != KeyKind.INDEX && key.columns().contains(column.name));
     }
 
     /** Whether some rows leave a column to its default, identity or expression. */

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.dump;
 
-import org.flotilladb.server.cli.dump.syntax.DumpException;
 import java.io.PrintStream;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
 
 /**
  * Collects what a load loses, leaves out or changes, and prints it. A <em>loss</em> is a value, a unique rule or a foreign key that the database would

@@ -79,7 +79,9 @@ final class SchemaParser {
             case "DROP" -> drop(in);
             case "COMMENT" -> comment(in, line);
             case "SELECT" -> call(in, line);
-            case "DO" -> report.leftOut(line, "what this statement does: " + in.excerpt(), schema.dialect == DumpDialect.POSTGRESQL);
+            case "DO" ->
+                report.leftOut(
+                        line, "what this statement does: " + in.excerpt(), schema.dialect == DumpDialect.POSTGRESQL);
             case "GRANT", "REVOKE" -> report.leftOut(line, "GRANT and REVOKE");
             case "CALL" -> report.lost(line, "what this statement does: " + in.excerpt());
             case "SECURITY", "CHANGE", "STOP" -> report.leftOut(line, in.excerpt());

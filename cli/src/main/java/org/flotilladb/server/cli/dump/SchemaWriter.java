@@ -64,7 +64,8 @@ final class SchemaWriter {
             reportType(column, what);
             reportValues(table, column);
             if (column.identity != null && column.type().family() != ColumnType.Family.INTEGER) {
-                report.leftOut(column.line, "the automatic numbers of " + what, table.omitsValuesOf(column) || column.hasNull);
+                report.leftOut(
+                        column.line, "the automatic numbers of " + what, table.omitsValuesOf(column) || column.hasNull);
                 column.identity = null;
             }
             if (column.looseCollation != null && table.hasUniqueKeyWith(column)) {
@@ -86,12 +87,19 @@ final class SchemaWriter {
         DumpTable root = partition.root();
         for (TableKey key : partition.keys) {
             boolean isUnique = key.kind() != KeyKind.INDEX;
-            if (root.keys.stream().noneMatch(own -> own.columns().equals(key.columns()) && (!isUnique || own.kind() != KeyKind.INDEX))) {
-                report.leftOut(key.line(), describe(isUnique ? "key" : "index", key.name(), partition) + ", a single partition", isUnique);
+            if (root.keys.stream()
+                    .noneMatch(
+                            own -> own.columns().equals(key.columns()) && (!isUnique || own.kind() != KeyKind.INDEX))) {
+                report.leftOut(
+                        key.line(),
+                        describe(isUnique ? "key" : "index", key.name(), partition) + ", a single partition",
+                        isUnique);
             }
         }
         for (ForeignKey key : partition.foreignKeys) {
-            if (root.foreignKeys.stream().noneMatch(own -> own.columns().equals(key.columns()) && own.parent().equals(key.parent()))) {
+            if (root.foreignKeys.stream()
+                    .noneMatch(own ->
+                            own.columns().equals(key.columns()) && own.parent().equals(key.parent()))) {
                 report.lost(key.line(), describe("foreign key", key.name(), partition) + ", a single partition");
             }
         }
@@ -104,14 +112,21 @@ final class SchemaWriter {
             column.zeroDateCount = 0;
         }
         if (column.zeroDateCount > 0) {
-            report.lost(column.line, "the zero date in " + LoadReport.count(column.zeroDateCount, "row") + " of " + what + ", which becomes NULL");
+            report.lost(
+                    column.line,
+                    "the zero date in " + LoadReport.count(column.zeroDateCount, "row") + " of " + what
+                            + ", which becomes NULL");
         }
         if (column.infinityCount > 0 && column.type().family() != ColumnType.Family.TEXT) {
-            report.lost(column.line, "infinity in " + LoadReport.count(column.infinityCount, "row") + " of " + what
-                    + ", which becomes the year 999999999 or -999999999");
+            report.lost(
+                    column.line,
+                    "infinity in " + LoadReport.count(column.infinityCount, "row") + " of " + what
+                            + ", which becomes the year 999999999 or -999999999");
         }
         if (column.rounded != null) {
-            report.lost(column.line, "digits of " + column.rounded + ": " + what + " has " + column.existingScale + " decimal places");
+            report.lost(
+                    column.line,
+                    "digits of " + column.rounded + ": " + what + " has " + column.existingScale + " decimal places");
         }
         if (column.computed && column.hasValue) {
             report.lost(column.line, "the values of " + what + ": its table computes its own");
@@ -221,7 +236,12 @@ final class SchemaWriter {
                 String literal = value.isLiteral() ? column.type().literal(value, schema.dialect) : null;
                 String expression = literal != null
                         ? literal
-                        : expression(table, column, column.defaultValue, "the default of " + what, table.omitsValuesOf(column));
+                        : expression(
+                                table,
+                                column,
+                                column.defaultValue,
+                                "the default of " + what,
+                                table.omitsValuesOf(column));
                 sql.append(expression == null ? "" : " DEFAULT (" + expression + ")");
             }
         }
@@ -265,8 +285,8 @@ final class SchemaWriter {
 
     /** Returns an expression of a column as SQL. Returns null and lists it if the database rejects it. */
     private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what, boolean isLoss) {
-        String sql =
-                translate(() -> ExpressionTranslator.translateValue(tokens, schema, table, column), column.line, what, isLoss);
+        String sql = translate(
+                () -> ExpressionTranslator.translateValue(tokens, schema, table, column), column.line, what, isLoss);
         if (sql == null) {
             return null;
         }
@@ -317,7 +337,11 @@ final class SchemaWriter {
                         + table.name.sql() + " (" + key.orderedSql() + ")";
         });
         boolean isUnique = key.kind() != KeyKind.INDEX;
-        succeeded(rejection, key.line(), describe(isUnique ? "key" : "index", key.name(), table), isUnique && !isNameInUse(rejection));
+        succeeded(
+                rejection,
+                key.line(),
+                describe(isUnique ? "key" : "index", key.name(), table),
+                isUnique && !isNameInUse(rejection));
     }
 
     /** Runs a statement that names an index or constraint. The dialects need such names to be unique only in a table. */
@@ -355,7 +379,11 @@ final class SchemaWriter {
         schema.sequences.forEach((name, sequence) -> {
             if (sequence.column == null && sequence.nextValue != null) {
                 String sql = "ALTER SEQUENCE " + name.sql() + " RESTART WITH " + sequence.nextValue;
-                succeeded(target.attempt(sql, sequence.line), sequence.line, "the position of the sequence " + name, false);
+                succeeded(
+                        target.attempt(sql, sequence.line),
+                        sequence.line,
+                        "the position of the sequence " + name,
+                        false);
             }
         });
         for (DumpTable table : schema.storedTables()) {
@@ -423,7 +451,8 @@ final class SchemaWriter {
                 succeeded(
                         target.attempt(sql, column.line),
                         column.line,
-                        "the next number of " + table.name + "." + column.name, false);
+                        "the next number of " + table.name + "." + column.name,
+                        false);
             }
         }
     }
@@ -434,14 +463,16 @@ final class SchemaWriter {
                 () -> ExpressionTranslator.translate(
                         check.condition(), schema, table.name.schema(), check.valueColumn(), List.of(table)),
                 check.line(),
-                what, false);
+                what,
+                false);
         if (condition != null) {
             String add = "ALTER TABLE " + table.name.sql() + " ADD ";
             String own = check.valueColumn() == null ? check.name() : null;
             succeeded(
                     named(table, own, check.line(), name -> add + constraint(name) + "CHECK (" + condition + ")"),
                     check.line(),
-                    what, false);
+                    what,
+                    false);
         }
     }
 
@@ -460,7 +491,9 @@ final class SchemaWriter {
         String what = describe("foreign key", key.name(), table);
         if (rejection != null && PARENT_MISSING.equals(rejection.getSQLState())) {
             // As in the source, these rows stay, and the key holds for each later change.
-            report.changed(key.line(), what + " has rows without a parent in " + key.parent() + "; 'flotilla check' lists them");
+            report.changed(
+                    key.line(),
+                    what + " has rows without a parent in " + key.parent() + "; 'flotilla check' lists them");
             rejection = named(table, key.name(), key.line(), name -> statement.apply(name) + " NOCHECK");
         }
         if (rejection != null && NO_UNIQUE_CONSTRAINT.equals(rejection.getSQLState())) {

@@ -4,11 +4,11 @@ import static org.flotilladb.server.cli.dump.syntax.DumpDialect.MYSQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.POSTGRESQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
 
-import java.util.Locale;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
@@ -154,7 +154,8 @@ final class TableParser {
     private void element(DumpTable table, TokenCursor in, boolean replaces) {
         boolean isConstraint = in.peek().isIn(CONSTRAINTS)
                 || (schema.dialect == MYSQL && (in.peek().isIn(MYSQL_KEYS) || in.at("PERIOD", "FOR")))
-                || (schema.dialect == POSTGRESQL && (in.at("EXCLUDE", "USING") || in.at("EXCLUDE", "(") || in.at("NOT", "NULL")));
+                || (schema.dialect == POSTGRESQL
+                        && (in.at("EXCLUDE", "USING") || in.at("EXCLUDE", "(") || in.at("NOT", "NULL")));
         if (isConstraint) {
             do {
                 constraint(table, in);
@@ -249,8 +250,10 @@ final class TableParser {
         if (column != null && name.equalsIgnoreCase("NOCASE")) {
             column.ignoreCase(caseConflicts);
         } else if (!name.matches("(?i).*_bin|binary|C|POSIX|default")) {
-            report.leftOut(line, "the collation " + name + ": accents matter when strings are compared, and so does case"
-                    + (schema.dialect == MYSQL ? " outside of unique keys" : ""));
+            report.leftOut(
+                    line,
+                    "the collation " + name + ": accents matter when strings are compared, and so does case"
+                            + (schema.dialect == MYSQL ? " outside of unique keys" : ""));
             if (column != null && schema.looseCollations.contains(name.toLowerCase(Locale.ROOT))) {
                 column.looseCollation = name;
             }
@@ -432,8 +435,11 @@ final class TableParser {
                 sql.append(" NULLS ").append(in.next().keyword());
             } else if (in.accept("COLLATE")) {
                 String name = in.path().getLast().text();
-                boolean isKept = name.equalsIgnoreCase("NOCASE") && column.type().ignoresCase();
-                if (kind != KeyKind.INDEX && !isKept && schema.looseCollations.contains(name.toLowerCase(Locale.ROOT))) {
+                boolean isKept =
+                        name.equalsIgnoreCase("NOCASE") && column.type().ignoresCase();
+                if (kind != KeyKind.INDEX
+                        && !isKept
+                        && schema.looseCollations.contains(name.toLowerCase(Locale.ROOT))) {
                     report.lost(in.line(), "COLLATE " + name + " in " + what);
                 }
             } else {

@@ -184,11 +184,13 @@ final class TargetDatabase {
         List<String> elements = new ArrayList<>();
         String columns = "SELECT COLUMN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER)"
                 + " FROM INFORMATION_SCHEMA.COLUMNS" + ofTable;
-        query(columns, line, name.schema(), name.name()).forEach(row -> elements.add(SqlNames.quoted(row[0]) + " " + row[1]));
-        String keys = "SELECT CONSTRAINT_TYPE, LISTAGG(QUOTE_IDENT(COLUMN_NAME)) WITHIN GROUP (ORDER BY ORDINAL_POSITION)"
-                + " FROM (SELECT * FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable + ") c"
-                + " JOIN INFORMATION_SCHEMA.KEY_COLUMN_USAGE USING (CONSTRAINT_SCHEMA, CONSTRAINT_NAME)"
-                + " WHERE CONSTRAINT_TYPE <> 'FOREIGN KEY' GROUP BY c.CONSTRAINT_NAME, CONSTRAINT_TYPE";
+        query(columns, line, name.schema(), name.name())
+                .forEach(row -> elements.add(SqlNames.quoted(row[0]) + " " + row[1]));
+        String keys =
+                "SELECT CONSTRAINT_TYPE, LISTAGG(QUOTE_IDENT(COLUMN_NAME)) WITHIN GROUP (ORDER BY ORDINAL_POSITION)"
+                        + " FROM (SELECT * FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable + ") c"
+                        + " JOIN INFORMATION_SCHEMA.KEY_COLUMN_USAGE USING (CONSTRAINT_SCHEMA, CONSTRAINT_NAME)"
+                        + " WHERE CONSTRAINT_TYPE <> 'FOREIGN KEY' GROUP BY c.CONSTRAINT_NAME, CONSTRAINT_TYPE";
         query(keys, line, name.schema(), name.name()).forEach(row -> elements.add(row[0] + " (" + row[1] + ")"));
         return "CREATE TABLE " + name.sql() + " (" + String.join(", ", elements) + ")";
     }

@@ -1,9 +1,5 @@
 package org.flotilladb.server.cli.shell;
 
-import java.io.Writer;
-import org.flotilladb.server.cli.common.EncodingOption;
-import org.flotilladb.base.DecodedText.UndecodableException;
-import org.flotilladb.base.DecodedText;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -12,22 +8,21 @@ import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.io.Reader;
 import java.io.StringReader;
-import java.nio.charset.CharacterCodingException;
+import java.io.Writer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.Set;
 import java.util.zip.ZipException;
+import org.flotilladb.base.DecodedText;
+import org.flotilladb.base.DecodedText.UndecodableException;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
-import org.flotilladb.server.cli.transfer.format.TextEncoding;
 
 /**
  * The text of a script: an argument, a file or a pipe. A file may have gzip, and all its bytes are
@@ -124,8 +119,7 @@ public final class ShellScript implements Closeable {
     }
 
     CliException undecodable(UndecodableException cause) {
-        return new CliException(
-                dialectAdvice().orElse(name + ": " + EncodingOption.explain(cause)), cause);
+        return new CliException(dialectAdvice().orElse(name + ": " + EncodingOption.explain(cause)), cause);
     }
 
     @Override

@@ -1,10 +1,8 @@
 package org.flotilladb.server.cli.shell;
 
-import org.flotilladb.base.DecodedText.UndecodableException;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -13,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import org.flotilladb.base.DecodedText.UndecodableException;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.output.MetaCommandText;

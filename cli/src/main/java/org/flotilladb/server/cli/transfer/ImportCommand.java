@@ -1,7 +1,5 @@
 package org.flotilladb.server.cli.transfer;
 
-import org.flotilladb.base.DecodedText.UndecodableException;
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.EOFException;
 import java.io.IOException;
 import java.sql.Connection;
@@ -9,8 +7,10 @@ import java.sql.SQLException;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.zip.ZipException;
+import org.flotilladb.base.DecodedText.UndecodableException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.transfer.format.ReadOptions;
@@ -69,7 +69,7 @@ public final class ImportCommand implements Callable<Integer> {
             throw new CliException(e.getMessage(), e);
         } catch (UndecodableException e) {
             throw new CliException(shownName() + ": " + EncodingOption.explain(e), e);
-        } catch (ZipException| EOFException e) {
+        } catch (ZipException | EOFException e) {
             throw SourceFile.damaged(fileName, e);
         }
     }
@@ -84,7 +84,7 @@ public final class ImportCommand implements Callable<Integer> {
             throw new CliException(e.getMessage(), e);
         } catch (UndecodableException e) {
             throw new CliException(shownName() + ": " + EncodingOption.explain(e), e);
-        } catch (ZipException| EOFException e) {
+        } catch (ZipException | EOFException e) {
             throw SourceFile.damaged(fileName, e);
         }
     }

@@ -8,8 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.stream.Stream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,6 +21,7 @@ import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.flotilladb.server.cli.CapturedMain;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("heavy")
 class DumpLoaderTest {
@@ -417,9 +417,13 @@ class DumpLoaderTest {
             """)
     void dumpWithALossChangesNothingUnlessTheUserAcceptsIt(String dialect, String loss, String rest) throws Exception {
         run("CREATE TABLE t (old INT) AS VALUES 1; CREATE TABLE kept (n NUMERIC(5, 2), s TIME)");
-        String dump = "DROP TABLE t; CREATE TABLE t " + rest.replace("LONG", "x".repeat(ColumnType.MAX_INLINE_LENGTH + 1)) + ";";
+        String dump = "DROP TABLE t; CREATE TABLE t "
+                + rest.replace("LONG", "x".repeat(ColumnType.MAX_INLINE_LENGTH + 1)) + ";";
         String refusal = fail(dialect, dump);
-        assertTrue(refusal.contains(loss) && refusal.contains("Nothing was loaded. Correct the dump, or add --accept-losses"), refusal);
+        assertTrue(
+                refusal.contains(loss)
+                        && refusal.contains("Nothing was loaded. Correct the dump, or add --accept-losses"),
+                refusal);
         assertEquals("1|0", run("SELECT old, (SELECT COUNT(*) FROM kept) FROM t"));
         String report = loadWithLosses(dialect, dump);
         assertTrue(report.substring(report.indexOf("Lost:")).contains(loss), report);

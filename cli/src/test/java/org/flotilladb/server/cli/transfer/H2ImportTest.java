@@ -194,4 +194,20 @@ class H2ImportTest extends TransferFixture {
         importFails(file("a.mv.db", "H:2,block:2,blockSize:1000,format:1,version:3\n"), "--h2-jar lib/h2-1.4.200.jar");
         importFails(file("b.mv.db", "H:2,block:2,blockSize:1000,format:2,version:3\n"), "H2 2.0 or 2.1");
     }
+
+    @Test
+    void tableThatCannotBeCreatedStopsTheImportBeforeAnyRow() throws Exception {
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:" + directory.resolve("coded"), "sa", "");
+                Statement statement = h2.createStatement()) {
+            statement.execute("""
+                    CREATE ALIAS reversed FOR 'java.lang.Integer.reverse';
+                    CREATE TABLE plain (n INT) AS VALUES 1;
+                    CREATE TABLE coded (n INT DEFAULT reversed(1)) AS VALUES 2""");
+        }
+        Path file = directory.resolve("coded.mv.db");
+        importFails(file, "TABLE \"PUBLIC\".\"CODED\": Function");
+        assertEquals(List.of(), rows("TABLE plain"));
+        assertEquals(3, run("import", file, "--accept-losses").code());
+        assertEquals(List.of("1"), rows("TABLE plain"));
+    }
 }

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.charset.Charset;
-import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.DatabaseJobs;
@@ -56,7 +56,7 @@ class ImportCommandTest extends TransferFixture {
     void existingTableMatchesNamesAndAdvancesItsIdentity() throws Exception {
         execute("CREATE TABLE t (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, first_name VARCHAR, n INT DEFAULT 7,"
                 + " twice INT AS (id * 2))");
-        Path file = file("t.csv", "FirstName,twice,id,note\nAnn,0,41,x\n");
+        Path file = file("t.csv", "FirstName,twice,id,note\nAnn,82,41,x\n");
         importFails(file, "table T has no column 'note'");
         succeeds("import", file, "--skip-column", "note");
         execute("INSERT INTO t (first_name) VALUES ('Bob')");
@@ -260,8 +260,8 @@ class ImportCommandTest extends TransferFixture {
 
     @Test
     void encodingIsNeverGuessed() throws Exception {
-        Map<String, String> towns = Map.of(
-                "windows-1250", "Łódź", "windows-1252", "Malmö", "windows-1254", "Iğdır", "UTF-16LE", "Rome");
+        Map<String, String> towns =
+                Map.of("windows-1250", "Łódź", "windows-1252", "Malmö", "windows-1254", "Iğdır", "UTF-16LE", "Rome");
         for (Map.Entry<String, String> town : towns.entrySet()) {
             Path file = directory.resolve("t.csv");
             Files.writeString(file, "town\r\n" + town.getValue(), Charset.forName(town.getKey()));
@@ -273,10 +273,12 @@ class ImportCommandTest extends TransferFixture {
 
     @Test
     void valueThatTheTableWouldComputeOtherwiseIsRejected() throws Exception {
-        execute("CREATE TABLE t (total NUMERIC(9, 2) AS (price * factor / n), n INT, price NUMERIC(9, 2), factor INT DEFAULT 2)");
+        execute(
+                "CREATE TABLE t (total NUMERIC(9, 2) AS (price * factor / n), n INT, price NUMERIC(9, 2), factor INT DEFAULT 2)");
         Path file = file("t.csv", "total,n,price\n5,1,2.5\n,1,3\n7,1,4\n1,0,1\n");
         importFails(file, "line 4, column TOTAL: the table computes another value");
-        assertEquals(3, run("import", file, "--errors", directory + "/errors.csv").code());
+        assertEquals(
+                3, run("import", file, "--errors", directory + "/errors.csv").code());
         assertEquals(List.of("5.00", "6.00"), rows("SELECT total FROM t"));
     }
 }

@@ -24,7 +24,24 @@ class RoundTripTest extends TransferFixture {
             List.of("VARCHAR", "CLOB", "BLOB", "VARBINARY", "JSON", "VARCHAR ARRAY", "NUMERIC(9, 3)");
     private static final List<String> NAMES = List.of("a", "a b", "x;y", "1", "=", "ä\"");
     private static final List<String> PARTS = List.of(
-            ",", ";", "|", "\t", "\"", "'", "'".repeat(99), "\n", "\r", " ", "=", "\\N", "1", "é", "😀", "\0", "a;b\n", "}");
+            ",",
+            ";",
+            "|",
+            "\t",
+            "\"",
+            "'",
+            "'".repeat(99),
+            "\n",
+            "\r",
+            " ",
+            "=",
+            "\\N",
+            "1",
+            "é",
+            "😀",
+            "\0",
+            "a;b\n",
+            "}");
 
     @Test
     void smallTablesComeBack() throws Exception {
@@ -52,7 +69,8 @@ class RoundTripTest extends TransferFixture {
             }
             String stored = String.join(", ", names);
             if (random.nextBoolean()) {
-                definitions.add("g VARCHAR AS (CASE WHEN " + any(random, names) + " IS NULL THEN '1,5' ELSE '2,5' END)");
+                definitions.add(
+                        "g VARCHAR AS (CASE WHEN " + any(random, names) + " IS NULL THEN '1,5' ELSE '2,5' END)");
                 names.add("g");
             }
             String definition = " (" + String.join(", ", definitions) + ");";
@@ -70,7 +88,8 @@ class RoundTripTest extends TransferFixture {
         String values = types.stream()
                 .map(type -> type.equals("JSON") ? "JSON_OBJECT('a': ?)" : "?")
                 .collect(Collectors.joining(", "));
-        try (PreparedStatement insert = database.prepareStatement("INSERT INTO t (" + columns + ") VALUES (" + values + ")")) {
+        try (PreparedStatement insert =
+                database.prepareStatement("INSERT INTO t (" + columns + ") VALUES (" + values + ")")) {
             for (int rows = random.nextInt(5); rows > 0; rows--) {
                 for (int i = 0; i < types.size(); i++) {
                     // Only large objects may exceed the size of a row.
@@ -94,7 +113,9 @@ class RoundTripTest extends TransferFixture {
         String part = random.ints(random.nextInt(6), 0, PARTS.size())
                 .mapToObj(PARTS::get)
                 .collect(Collectors.joining());
-        return part.isEmpty() || random.nextInt(3) == 0 ? part : part.repeat(1 + random.nextInt(maxChars) / part.length());
+        return part.isEmpty() || random.nextInt(3) == 0
+                ? part
+                : part.repeat(1 + random.nextInt(maxChars) / part.length());
     }
 
     private static <T> T any(Random random, List<T> choices) {

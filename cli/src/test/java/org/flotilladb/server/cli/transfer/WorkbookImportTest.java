@@ -195,7 +195,8 @@ class WorkbookImportTest extends TransferFixture {
             importFails(workbook(row(1, "a", formula) + row(2, "x", "y")), "the header in line 1 has a formula");
         }
         Path file = workbook(rows + row(3, "y", "<c><f>1+1</f></c>"));
-        assertEquals(3, run("import", file, "--errors", directory + "/errors.csv").code());
+        assertEquals(
+                3, run("import", file, "--errors", directory + "/errors.csv").code());
         succeeds("import", file, "--skip-column", "b");
         assertEquals(List.of("x|2", "x|null", "y|null"), rows("TABLE t"));
     }

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.command.dml.ScriptCommand;
 import java.sql.SQLException;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -19,6 +18,7 @@ import org.h2.command.dml.ExecuteImmediate;
 import org.h2.command.dml.Insert;
 import org.h2.command.dml.NoOperation;
 import org.h2.command.dml.RunScriptCommand;
+import org.h2.command.dml.ScriptCommand;
 import org.h2.command.dml.Set;
 import org.h2.command.dml.SetTypes;
 import org.h2.command.query.Query;

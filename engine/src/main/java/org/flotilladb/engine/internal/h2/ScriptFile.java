@@ -1,14 +1,14 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.function.LongSupplier;
-import org.flotilladb.engine.keyspace.Causes;
-import org.flotilladb.base.DecodedText.UndecodableException;
-import org.flotilladb.base.DecodedText;
-import java.nio.charset.StandardCharsets;
-import java.io.InputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.Reader;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.function.LongSupplier;
+import org.flotilladb.base.DecodedText;
+import org.flotilladb.base.DecodedText.UndecodableException;
+import org.flotilladb.engine.keyspace.Causes;
 import org.h2.command.Prepared;
 import org.h2.command.dml.RunScriptCommand;
 import org.h2.engine.SessionLocal;

@@ -1,12 +1,12 @@
 package org.flotilladb.server.cli.dump.syntax;
 
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 
 /** The database that wrote a dump. */

@@ -1,12 +1,12 @@
 package org.flotilladb.server.cli.dump.syntax;
 
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
+import org.flotilladb.server.cli.common.EncodingOption;
 
 /**
  * Reads the bytes of a dump, counts its lines, and collects the bytes of one token. A dump cannot be read as characters:
@@ -137,7 +137,8 @@ final class DumpInput {
 
     void append(String text) {
         if (!charset.newEncoder().canEncode(text)) {
-            throw new DumpException(line, "a Unicode escape has no character in " + charset + "; create the dump in UTF-8");
+            throw new DumpException(
+                    line, "a Unicode escape has no character in " + charset + "; create the dump in UTF-8");
         }
         for (byte b : text.getBytes(charset)) {
             append(b);
@@ -180,8 +181,7 @@ final class DumpInput {
     String requireTokenText() {
         String text = tokenText();
         if (text == null) {
-            throw new DumpException(
-                    tokenLine, "the text is not in " + charset + "; " + EncodingOption.ADVICE);
+            throw new DumpException(tokenLine, "the text is not in " + charset + "; " + EncodingOption.ADVICE);
         }
         return text;
     }

@@ -1,8 +1,8 @@
 package org.flotilladb.server.cli.dump.syntax;
 
-import java.nio.charset.Charset;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import java.nio.CharBuffer;
-import java.io.StringReader;
 import java.io.IOException;
 import java.io.Reader;
+import java.io.StringReader;
 import java.io.Writer;
+import java.nio.CharBuffer;
 
 /** Writes CSV that {@code import} reads back exactly. Values are streams, so that a LOB may exceed the heap. */
 public final class CsvOutput {

@@ -1,18 +1,14 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import org.flotilladb.server.cli.transfer.format.CsvFields.Form;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.Set;
 import java.io.IOException;
 import java.io.Reader;
-import java.io.StringReader;
-import java.io.UncheckedIOException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.transfer.format.CsvFields.Form;
 
 /** Reads the rows of a CSV file. Used by one thread at a time. */
 final class CsvRows implements RowSource {

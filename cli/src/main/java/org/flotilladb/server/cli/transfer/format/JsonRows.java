@@ -1,9 +1,9 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import java.io.Writer;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
+import java.io.Writer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import org.flotilladb.server.cli.common.EncodingOption;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.common.UsageException;
 import picocli.CommandLine.Option;
 

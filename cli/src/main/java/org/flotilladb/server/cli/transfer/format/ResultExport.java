@@ -25,7 +25,6 @@ public final class ResultExport {
             .rootValueSeparator("")
             .build();
 
-
     private final ResultSet result;
     private final String[] names;
     private final ExportType[] types;
@@ -161,8 +160,9 @@ public final class ResultExport {
             json.writeBoolean(row.getBoolean(column));
         } else if (type == ExportType.JSON || (type == ExportType.NUMBER && isFinite(text))) {
             if (refusesJsonNull && text.equals("null")) {
-                throw new CliException("a row has the JSON value null where the file cannot tell it from NULL. CSV keeps"
-                        + " both apart outside of arrays and rows; use CSV, or add --accept-losses");
+                throw new CliException(
+                        "a row has the JSON value null where the file cannot tell it from NULL. CSV keeps"
+                                + " both apart outside of arrays and rows; use CSV, or add --accept-losses");
             }
             json.writeRawValue(text);
         } else {

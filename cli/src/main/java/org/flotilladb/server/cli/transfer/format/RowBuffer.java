@@ -102,7 +102,8 @@ final class RowBuffer extends Writer {
                 throw halfAPair(e);
             }
             longValues = longValues.isEmpty() ? new HashMap<>() : longValues;
-            longValues.put(column, new LongValue(file, startByte, file == null ? 0 : file.sizeBytes(), lengthChars, hash));
+            longValues.put(
+                    column, new LongValue(file, startByte, file == null ? 0 : file.sizeBytes(), lengthChars, hash));
         }
         String value = text.toString();
         rowChars += value.length();

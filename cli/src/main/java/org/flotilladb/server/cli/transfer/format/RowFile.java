@@ -1,15 +1,13 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import org.flotilladb.server.cli.common.EncodingOption;
-import org.flotilladb.base.DecodedText;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PushbackReader;
 import java.io.Reader;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.util.Map;
+import org.flotilladb.base.DecodedText;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.EncodingOption;
 import org.flotilladb.server.cli.common.UsageException;
 
 /** A file whose format, encoding and layout are known. Immutable. */
@@ -110,7 +108,9 @@ public final class RowFile {
         if (sheet != null) {
             return new SheetRows(new WorkbookFile(file), sheet, options);
         }
-        return layout == null ? new JsonRows(text(), hasObjectPerLine, keepsLongValues) : new CsvRows(text(), layout, options, keepsLongValues);
+        return layout == null
+                ? new JsonRows(text(), hasObjectPerLine, keepsLongValues)
+                : new CsvRows(text(), layout, options, keepsLongValues);
     }
 
     public SourceFile source() {
@@ -142,9 +142,7 @@ public final class RowFile {
         if (sheet != null) {
             return "workbook, sheet " + SourceRow.shown(sheet.sheet().name()) + header;
         }
-        String text = (layout == null ? "JSON" : "CSV")
-                + (file.isCompressed() ? ", gzip, " : ", ")
-                + charset;
+        String text = (layout == null ? "JSON" : "CSV") + (file.isCompressed() ? ", gzip, " : ", ") + charset;
         if (layout == null) {
             return text;
         }

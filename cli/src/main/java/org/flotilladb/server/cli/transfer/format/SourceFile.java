@@ -1,12 +1,10 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import org.flotilladb.base.DecodedText;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.Reader;
 import java.io.Writer;
@@ -18,6 +16,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
+import org.flotilladb.base.DecodedText;
 import org.flotilladb.server.cli.common.CliException;
 
 /** The bytes of a file, which can be read repeatedly. Decompresses gzip. */

@@ -23,10 +23,11 @@ import org.flotilladb.server.cli.transfer.types.TableName;
  */
 final class ComputedColumns {
     private static final String DEFINITIONS = """
-            SELECT COLUMN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER), GENERATION_EXPRESSION, COLUMN_DEFAULT
+            SELECT COLUMN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER), GENERATION_EXPRESSION, COLUMN_DEFAULT,
+                QUOTE_IDENT(COLUMN_NAME)
             FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?""";
 
-    private record Definition(String typeSql, String expression, String defaultSql) {}
+    private record Definition(String typeSql, String expression, String defaultSql, String nameSql) {}
 
     /**
      * @param inputs the positions in a row of the computed value, and of those that its expression uses
@@ -58,7 +59,8 @@ final class ComputedColumns {
             try (ResultSet row = query.executeQuery()) {
                 while (row.next()) {
                     definitions.put(
-                            row.getString(1), new Definition(row.getString(2), row.getString(3), row.getString(4)));
+                            row.getString(1),
+                            new Definition(row.getString(2), row.getString(3), row.getString(4), row.getString(5)));
                 }
             }
         }
@@ -69,7 +71,7 @@ final class ComputedColumns {
         Definition own = definitions.get(column);
         List<String> used = new ArrayList<>(List.of(column));
         definitions.keySet().stream()
-                .filter(name -> !name.equals(column) && mentions(own.expression, name))
+                .filter(name -> !name.equals(column) && mentions(own.expression, definitions.get(name).nameSql))
                 .forEach(used::add);
         String values = used.stream()
                 .map(name -> "CAST(" + (inFile.contains(name) ? "?" : definitions.get(name).defaultSql) + " AS "
@@ -82,10 +84,10 @@ final class ComputedColumns {
                 column, used.stream().map(inFile::indexOf).filter(i -> i >= 0).toList(), values, rest);
     }
 
-    private static boolean mentions(String expression, String column) {
+    private static boolean mentions(String expression, String nameSql) {
         return SqlTokens.statements(expression).stream()
                 .flatMap(List::stream)
-                .anyMatch(token -> expression.startsWith(SqlNames.quoted(column), token.start()));
+                .anyMatch(token -> expression.startsWith(nameSql, token.start()));
     }
 
     /** Returns the batch, in which each row with another value is rejected. An empty field asks for the computed value. */

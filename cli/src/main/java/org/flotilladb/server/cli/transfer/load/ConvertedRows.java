@@ -1,9 +1,9 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.types.InvalidValueException;
@@ -16,7 +16,8 @@ final class ConvertedRows {
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
     /** Limits the long values of a row that are no large objects. Each is on the heap several times while it is converted. */
-    private static final long MAX_LOADED_CHARS = Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 8);
+    private static final long MAX_LOADED_CHARS =
+            Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 8);
 
     /**
      * @param rejection null if the row has its values
@@ -73,8 +74,11 @@ final class ConvertedRows {
             if (whole != null && !converters[i].isLargeObject()) {
                 loadedChars += whole.lengthChars();
                 if (loadedChars > MAX_LOADED_CHARS) {
-                    return new RejectedRow(row, columnNames[i], "a value of " + whole.lengthChars() + " characters needs a"
-                            + " CLOB or BLOB column, or more heap (-Xmx in FLOTILLA_JAVA_OPTS)");
+                    return new RejectedRow(
+                            row,
+                            columnNames[i],
+                            "a value of " + whole.lengthChars() + " characters needs a"
+                                    + " CLOB or BLOB column, or more heap (-Xmx in FLOTILLA_JAVA_OPTS)");
                 }
                 value = whole.text().readAllAsString();
                 whole = null;

@@ -1,7 +1,5 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.BufferedWriter;
 import java.io.Closeable;
 import java.io.IOException;
@@ -18,6 +16,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.transfer.format.CsvOutput;
+import org.flotilladb.server.cli.transfer.format.LongValue;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
 
 /**
  * The CSV file of rejected rows. It is synced before each checkpoint that counts its rows, so it has each row exactly

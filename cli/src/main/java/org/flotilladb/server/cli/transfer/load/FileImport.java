@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import java.util.Arrays;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -13,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -62,6 +62,10 @@ public final class FileImport implements AutoCloseable {
                 && Files.exists(options.errors)
                 && Files.isSameFile(options.errors, file.source().path())) {
             throw new UsageException("--errors names the file to import; give it another name");
+        }
+        if (options.acceptsLosses) {
+            throw new UsageException(
+                    "--accept-losses is for H2 databases; --errors and --skip-column omit rows and columns of a file");
         }
         this.file = file;
         this.options = options;
@@ -173,7 +177,8 @@ public final class FileImport implements AutoCloseable {
         job.progress(table, survey.rows());
         int keysPerRow = job.keysPerRow(table);
         ComputedColumns computed = new ComputedColumns(connection, table, columns);
-        List<TableColumn> stored = columns.stream().filter(column -> !column.isComputed()).toList();
+        List<TableColumn> stored =
+                columns.stream().filter(column -> !column.isComputed()).toList();
         JobInserts.Insert insert = table.insert(stored);
         try (BatchWriter<ConvertedRows.Row> writer = new BatchWriter<>(1, read -> {
             List<ConvertedRows.Row> batch = computed.check(read);

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.server.cli.common.CliException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -35,12 +36,18 @@ final class H2Definitions {
     /** A foreign key creates an index unless it finds one. */
     private static final Pattern AFTER_ROWS = Pattern.compile("(?s)CREATE INDEX |ALTER TABLE .*? FOREIGN KEY\\(");
 
+    /** The definitions without which rows, a unique rule or a foreign key are lost. */
+    private static final Pattern ESSENTIAL = Pattern.compile(
+            "CREATE (\\w+ )?TABLE |CREATE UNIQUE |ALTER TABLE (\"[^\"]*+\"|[^\"(])*? (PRIMARY KEY|UNIQUE|FOREIGN KEY)");
+
+    private final boolean acceptsLosses;
     /** The statements that have not succeeded yet. */
     private final List<String> statements = new ArrayList<>();
 
     private final List<String> leftOut = new ArrayList<>();
 
-    H2Definitions(Connection source) throws SQLException {
+    H2Definitions(Connection source, boolean acceptsLosses) throws SQLException {
+        this.acceptsLosses = acceptsLosses;
         String ownUser = source.getMetaData().getUserName();
         try (Statement statement = source.createStatement();
                 ResultSet script = statement.executeQuery("SCRIPT NODATA NOPASSWORDS")) {
@@ -102,12 +109,29 @@ final class H2Definitions {
      * @param isRepeated whether an earlier run of this import may have created objects
      */
     void createBeforeRows(Connection target, boolean isRepeated) throws SQLException {
-        create(target, isRepeated, sql -> !AFTER_ROWS.matcher(sql).lookingAt());
+        refuseLosses(create(target, isRepeated, sql -> !AFTER_ROWS.matcher(sql).lookingAt()));
     }
 
     /** Creates the rest, and lists what the database rejects. */
     void createAfterRows(Connection target, boolean isRepeated) throws SQLException {
-        create(target, isRepeated, sql -> true).forEach((sql, cause) -> leaveOut(sql, ImportJob.message(cause)));
+        leaveOut(create(target, isRepeated, sql -> true));
+    }
+
+    /** Lists the definitions that a database has rejected. Throws if that is a loss which the user has not accepted. */
+    void leaveOut(Map<String, SQLException> rejected) {
+        refuseLosses(rejected);
+        rejected.forEach((sql, cause) -> leaveOut(sql.strip(), ImportJob.message(cause)));
+    }
+
+    private void refuseLosses(Map<String, SQLException> rejected) {
+        List<String> losses = rejected.keySet().stream()
+                .filter(sql -> ESSENTIAL.matcher(sql.strip()).lookingAt())
+                .map(sql -> head(sql.strip()) + ": " + ImportJob.message(rejected.get(sql)))
+                .toList();
+        if (!losses.isEmpty() && !acceptsLosses) {
+            throw new CliException("the import would lose tables, unique rules or foreign keys ("
+                    + String.join("; ", losses) + "); remove the cause, or add --accept-losses");
+        }
     }
 
     /** Runs statements in rounds, because a definition may need a later one. Returns the errors of the last round. */

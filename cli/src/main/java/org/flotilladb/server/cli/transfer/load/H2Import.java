@@ -68,9 +68,9 @@ public final class H2Import implements AutoCloseable {
                     + " database whose URL has DATABASE_TO_LOWER="
                     + source.getMetaData().storesLowerCaseIdentifiers());
         }
-        H2Definitions definitions = new H2Definitions(source);
+        H2Definitions definitions = new H2Definitions(source, options.acceptsLosses);
         if (old != null) {
-            definitions.leftOut().addAll(old.leftOut());
+            definitions.leaveOut(old.rejected());
         }
         List<TableName> tables = tables();
         System.out.println("File: H2 database, " + tables.size() + (tables.size() == 1 ? " table" : " tables"));

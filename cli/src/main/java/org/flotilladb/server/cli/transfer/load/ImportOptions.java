@@ -32,6 +32,11 @@ public final class ImportOptions {
             description = "With --errors, stop after more rejected rows (default: ${DEFAULT-VALUE}).")
     long maxErrors = 10_000;
 
+    @Option(
+            names = "--accept-losses",
+            description = "Import an H2 database even without some of its tables, unique rules or foreign keys.")
+    boolean acceptsLosses;
+
     @Option(names = "--dry-run", description = "Show what was detected, and import nothing.")
     boolean dryRun;
 

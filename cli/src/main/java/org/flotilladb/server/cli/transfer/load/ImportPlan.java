@@ -1,10 +1,10 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import java.util.Comparator;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -130,7 +130,8 @@ final class ImportPlan {
             int field = fields.get(i);
             TableColumn column = survey.file().hasNames() ? named(field, columns, missing) : columns.get(i);
             missing.remove(column);
-            mappings.add(new Mapping(field, column, column.type(), column.isComputed() ? "computed by the table " : ""));
+            mappings.add(
+                    new Mapping(field, column, column.type(), column.isComputed() ? "computed by the table " : ""));
         }
         mappings.sort(Comparator.comparing(each -> each.column.isComputed()));
         missing.removeIf(TableColumn::isComputed);

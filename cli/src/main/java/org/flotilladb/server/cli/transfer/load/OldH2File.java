@@ -15,10 +15,10 @@ import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.factory.OldH2Scripts;
@@ -36,7 +36,7 @@ final class OldH2File implements AutoCloseable {
 
     private final ImportOptions options;
     private final Path directory;
-    private final List<String> leftOut = new ArrayList<>();
+    private Map<String, SQLException> rejected = Map.of();
     private Connection h2;
 
     OldH2File(ImportOptions options) throws IOException {
@@ -115,9 +115,7 @@ final class OldH2File implements AutoCloseable {
         String url = url("new", settings) + ";RETENTION_TIME=0;LAZY_QUERY_EXECUTION=TRUE";
         try {
             h2 = DriverManager.getConnection(url, user, "");
-            OldH2Scripts.run(h2, script, isVersion1)
-                    .forEach((sql, cause) ->
-                            leftOut.add(H2Definitions.head(sql.strip()) + ": " + ImportJob.message(cause)));
+            rejected = OldH2Scripts.run(h2, script, isVersion1);
             Files.delete(script);
             return h2;
         } catch (SQLException e) {
@@ -129,8 +127,8 @@ final class OldH2File implements AutoCloseable {
     }
 
     /** The definitions that the present H2 rejects. */
-    List<String> leftOut() {
-        return leftOut;
+    Map<String, SQLException> rejected() {
+        return rejected;
     }
 
     @Override

@@ -1,7 +1,7 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import org.flotilladb.server.cli.transfer.format.LongValue;
 import java.io.IOException;
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 
@@ -34,7 +34,8 @@ final class RowFingerprint {
         for (int i = 0; i < values.length; i++) {
             if (values[i] != null) {
                 LongValue whole = row.longValue(i);
-                value = (Long.rotateLeft(value, 29) + (whole == null ? values[i].hashCode() : whole.hash())) * FACTOR + i;
+                value = (Long.rotateLeft(value, 29) + (whole == null ? values[i].hashCode() : whole.hash())) * FACTOR
+                        + i;
                 lengthChars += whole == null ? values[i].length() : whole.lengthChars();
             }
         }

@@ -107,7 +107,8 @@ public final class FileSurvey {
     }
 
     public boolean hasValues(int column) {
-        return profiles.get(column).hasValues() || profiles.get(column).uncalculated.any();
+        return profiles.get(column).hasValues()
+                || profiles.get(column).uncalculated.any();
     }
 
     /** Throws if a formula of the column has no result. */

@@ -93,7 +93,9 @@ public record TableColumn(
 
     /** Describes a column that does not exist yet. It has only a name and a type. */
     public static TableColumn planned(String name, String typeSql) {
-        String type = typeSql.replaceAll("\\(.*\\)", "").replace("VARCHAR", "CHARACTER VARYING").replace("CLOB", "CHARACTER LARGE OBJECT");
+        String type = typeSql.replaceAll("\\(.*\\)", "")
+                .replace("VARCHAR", "CHARACTER VARYING")
+                .replace("CLOB", "CHARACTER LARGE OBJECT");
         return new TableColumn(name, type, 0, 0, List.of(), false, false, false);
     }
 

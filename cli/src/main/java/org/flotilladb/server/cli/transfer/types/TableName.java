@@ -1,10 +1,10 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import java.sql.ResultSetMetaData;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;

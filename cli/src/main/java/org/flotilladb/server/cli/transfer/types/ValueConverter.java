@@ -1,10 +1,8 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import org.flotilladb.server.cli.transfer.format.LongValue;
-import org.flotilladb.engine.factory.LobValues;
-import java.io.OutputStream;
-import java.io.InputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
@@ -20,7 +18,9 @@ import java.util.Locale;
 import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.factory.LobValues;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
+import org.flotilladb.server.cli.transfer.format.LongValue;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import tools.jackson.core.io.JsonStringEncoder;
 
