@@ -127,6 +127,7 @@ final class ComparedRun implements AutoCloseable {
         for (String sql : linked.schema(seed)) {
             define(sql);
         }
+        execute(h2Admin, LinkedGrammar.triggersOfReference());
         define("CREATE USER " + Neighbor.USER + " PASSWORD 'p' ADMIN");
         if (maxRows < Integer.MAX_VALUE) {
             execute(admin, "SET MAX_MEMORY_ROWS " + maxRows);

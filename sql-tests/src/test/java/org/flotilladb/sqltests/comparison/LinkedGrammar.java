@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
 import org.h2.api.Trigger;
@@ -66,6 +67,24 @@ public final class LinkedGrammar {
                         after);
             }
         }
+    }
+
+    /**
+     * H2 checks a foreign key in the snapshot of its statement, and so refuses to delete a whole chain of rows that refer to each other. Any
+     * statement of a trigger ends this snapshot.
+     */
+    public static final class EndsSnapshot implements Trigger {
+        @Override
+        public void fire(Connection connection, Object[] before, Object[] after) throws SQLException {
+            run(connection, "CALL %d", before == null ? after : before);
+        }
+    }
+
+    static String triggersOfReference() {
+        return TABLES.stream()
+                .map(table -> "CREATE TRIGGER " + table + " AFTER INSERT, UPDATE, DELETE ON " + table
+                        + " FOR EACH ROW CALL '" + EndsSnapshot.class.getName() + "'")
+                .collect(Collectors.joining("; "));
     }
 
     private static int b(Object[] row) {
