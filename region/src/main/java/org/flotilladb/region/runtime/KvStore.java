@@ -39,6 +39,11 @@ public interface KvStore extends KvReader, AutoCloseable {
         return new Opening("", "");
     }
 
+    /** Whether the files were known to be damaged when they were opened, and could not be repaired. */
+    default boolean isUnrepaired() {
+        return false;
+    }
+
     /** Frees what the store has kept for further reads. The writing thread calls it several times a second. */
     default void tick() {}
 

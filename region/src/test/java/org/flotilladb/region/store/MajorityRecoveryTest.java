@@ -36,6 +36,8 @@ import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.simulated.EventHash;
+import org.flotilladb.region.simulated.FaultCounts;
+import org.flotilladb.region.simulated.SimKvStore;
 import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
@@ -43,6 +45,7 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.recovery.MajorityRecovery;
 import org.flotilladb.region.store.recovery.SurvivingStore;
 import org.junit.jupiter.api.BeforeEach;
@@ -158,6 +161,19 @@ class MajorityRecoveryTest {
     }
 
     @Test
+    void readableReplicaIsKeptInPlaceOfUnreadableOne() {
+        SimKvStore damaged = new SimKvStore(() -> data.get(1), new FaultCounts());
+        damaged.damaged()
+                .add(KvStore.Family.WRITE, MvccCommands.newest(damaged, key(3)).key());
+        data.set(1, damaged);
+        assertThrows(StorageException.class, () -> MajorityRecovery.check(List.of(survivor(1))));
+        MajorityRecovery.recover(List.of(survivor(1), survivor(2)), NEW_CLUSTER);
+        start(1);
+        start(2);
+        assertAllRowsExist();
+    }
+
+    @Test
     void survivorsShareTheRegions() {
         MajorityRecovery.recover(List.of(survivor(1), survivor(2)), NEW_CLUSTER);
         assertEquals(
@@ -212,7 +228,7 @@ class MajorityRecoveryTest {
         List<Region> before = RegionData.regions(data.get(0));
         StorageException missing =
                 assertThrows(StorageException.class, () -> MajorityRecovery.recover(List.of(survivor(0)), NEW_CLUSTER));
-        assertTrue(missing.getMessage().contains("have no replica of the Region"), missing.getMessage());
+        assertTrue(missing.getMessage().contains("have no readable replica of the Region"), missing.getMessage());
         assertEquals(before, RegionData.regions(data.get(0)));
     }
 }

@@ -1,9 +1,7 @@
 package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.Peer;
@@ -17,22 +15,15 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.recovery.RegionCopy;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Copying a Store with an unreadable Region. The result depends on the other replicas of the Region. */
+/** Copying a Store with an unreadable Region. */
 class RegionCopyTest {
     private static final long REGION = 7;
     private static final long STORE = 1;
 
     private final KvStore copy = new MemoryKvStore();
-
-    @Test
-    void copyMarksUnreadableRegionCorruptIfOthersHaveMajority() {
-        copy(3);
-        assertNotNull(RegionData.corrupt(copy, REGION));
-    }
 
     /** Readable metadata and unreadable rows. */
     private record Damaged(KvReader notes) implements KvReader {
@@ -70,10 +61,9 @@ class RegionCopyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, there is no other replica", "2, the other replicas have no majority"})
-    void copyFailsIfUnreadableReplicaIsNeeded(int voters, String reason) {
+    @ValueSource(ints = {1, 2, 3})
+    void copyLeavesOutNoReplica(int voters) {
         StorageException refused = assertThrows(StorageException.class, () -> copy(voters));
         assertEquals(StorageException.Kind.DAMAGED_ROWS, refused.kind());
-        assertTrue(refused.getMessage().contains(reason), refused.getMessage());
     }
 }

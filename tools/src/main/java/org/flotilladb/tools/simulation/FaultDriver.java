@@ -17,6 +17,7 @@ import org.flotilladb.region.store.mvcc.MvccKeys;
  */
 final class FaultDriver {
     private static final long MS = 1_000_000L;
+    private static final long MISREAD_MS = 4000;
     private static final long HOUR_MS = 3_600_000L;
 
     private final SimWorld world;
@@ -185,7 +186,7 @@ final class FaultDriver {
         }
     }
 
-    /** Damages rows of one replica. */
+    /** Damages rows of one replica, or lets all nodes misread them for a while. */
     private void rot() {
         SimServer server = server();
         if (!world.moving() || !server.up()) {
@@ -205,9 +206,30 @@ final class FaultDriver {
         if (!rows.isEmpty()) {
             count("rows damaged");
             int first = random.nextInt(rows.size());
-            rows.subList(first, Math.min(rows.size(), first + 3))
-                    .forEach(row -> server.data().damaged().add(family, row));
+            boolean isCommon = first % 3 == 0;
+            for (SimServer each : isCommon ? world.servers() : List.of(server)) {
+                rows.subList(first, Math.min(rows.size(), first + 3)).stream()
+                        .filter(row -> each.data().written().get(family, row) != null)
+                        .forEach(row -> each.data().damaged().add(family, row));
+            }
+            if (isCommon) {
+                count("rows misread by all nodes");
+                world.damage().isCommon(true);
+                world.time().schedule(MISREAD_MS * MS, this::endMisreading);
+            }
         }
+    }
+
+    /** An administrator removes the cause, and restarts the nodes that have met it. */
+    private void endMisreading() {
+        world.servers().forEach(SimServer::repairRows);
+        for (SimServer server : world.servers()) {
+            if (server.up() && server.store().hasDamage()) {
+                server.crash();
+                world.restart(server, 0);
+            }
+        }
+        world.damage().isCommon(false);
     }
 
     /**
@@ -218,6 +240,7 @@ final class FaultDriver {
                 .filter(peer -> peer.getRole() == PeerRole.VOTER)
                 .count();
         return voters >= 3
+                && !world.damage().isCommon()
                 && region.equals(world.invariants().records().newest(region.getId()))
                 && world.servers().stream()
                         .noneMatch(other -> other.hasQuarantined()

@@ -327,6 +327,7 @@ final class SimServer {
 
     /** Ends this incarnation. Data that was not synced may be lost. */
     void crash() {
+        world.damage().restarted(id);
 
         world.faults().add("hibernated leader crashed", hibernatedLeaders());
         node.crash();

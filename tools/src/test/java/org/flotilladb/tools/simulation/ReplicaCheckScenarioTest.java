@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
@@ -380,6 +381,8 @@ class ReplicaCheckScenarioTest {
         changed(PeerChangeKind.REMOVE, member(followers().get(0)));
         await("two are left", () -> members().size() == 2);
         corruptRow(followers().get(0));
+        // The first request may join a check that began earlier.
+        check();
         CheckRegionResponse differ = check();
         assertEquals(CheckVerdict.CHECK_UNDECIDED, differ.getVerdict(), differ::toString);
         assertTrue(differ.getMessage().contains("no majority of them is equal"), differ.getMessage());
@@ -417,10 +420,9 @@ class ReplicaCheckScenarioTest {
         form(bug);
         SimServer out = followers().get(0);
         SimServer other = followers().get(1);
-        damageRow(out);
+        corruptRow(out);
+        check();
         pass(3000);
-        // Its durable record keeps it quarantined, not a new read of the damaged row.
-        out.repairRows();
         out.crash();
         out.start(world.failPoints());
         await("it is up again", () -> out.store().storeId() != 0);
@@ -450,6 +452,65 @@ class ReplicaCheckScenarioTest {
             noticed = e.getMessage().contains("still uses its replica");
         }
         assertTrue(noticed);
+    }
+
+    private void endFaultAndRestart(List<SimServer> servers) {
+        for (SimServer server : servers) {
+            server.repairRows();
+            server.crash();
+            server.start(world.failPoints());
+        }
+        await("all are caught up", () -> members().stream().allMatch(this::hasApplied));
+        assertEquals("1", read());
+    }
+
+    @Test
+    void replicasWithTheSameReadFaultLoseNothing() {
+        form(null);
+        List<SimServer> all = members();
+        world.damage().isCommon(true);
+        all.forEach(this::damageRow);
+        pass(60_000);
+        all.forEach(server -> assertNotNull(newest(server)));
+        assertTrue(all.stream().anyMatch(this::isQuarantined));
+        endFaultAndRestart(all);
+        isEqual();
+    }
+
+    @Test
+    void quarantinedReplicaStaysWhileNoOtherIsSound() {
+        form(null);
+        SimServer out = followers().get(0);
+        damageRow(out);
+        await("the leader knows", () -> isQuarantined(out) && leaderKnows(out));
+        world.damage().isCommon(true);
+        members().forEach(this::damageRow);
+        for (int attempt = 0; attempt < 20; attempt++) {
+            assertTrue(change(PeerChangeKind.REMOVE, member(out)).hasError());
+        }
+        assertNotNull(newest(out));
+        endFaultAndRestart(members());
+    }
+
+    @Test
+    void soundReplicaIsNotRemovedInFavorOfUnreadableOne() {
+        form(null);
+        removeFollowers(2);
+        SimServer sound = followers().get(0);
+        damageRow(leader());
+        assertTrue(change(PeerChangeKind.REMOVE, member(sound)).hasError());
+        assertEquals("1", read());
+    }
+
+    @Test
+    void leaderForgetsQuarantineThatRestartHasEnded() {
+        form(null);
+        SimServer out = followers().get(0);
+        damageRow(out);
+        await("the leader knows", () -> isQuarantined(out) && leaderKnows(out));
+        endFaultAndRestart(List.of(out));
+        await("the leader has forgotten it", () -> findLeader() != null && !leaderKnows(out));
+        isEqual();
     }
 
     @Test

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the data database of a Store, and repairs it if necessary. RocksDB rejects all writes after it has detected a
- * damaged file. The repair copies all readable rows into a new database.
+ * damaged file. The repair copies all replicas into a new database, so it waits until the unreadable ones have been removed.
  *
  * <p>Next to the database {@code data} there can be {@code data.copying}, an incomplete copy without use, or {@code
  * data.copied}, a complete and durable copy that replaces {@code data}. The repair takes effect when the first is
@@ -52,11 +52,11 @@ public final class DatabaseRepair {
     /**
      * Opens or creates the database. If a damaged database cannot be repaired, it is opened without compactions: the
      * readable rows are available, but the number of files grows. Each start attempts the repair again, since there may
-     * be more free space, or other nodes may have the missing rows by then.
+     * be more free space, or other nodes may have replaced the unreadable replicas by then.
      *
      * @param usableBytes the free space of the file system
-     * @param copy copies the readable rows of the first database to the second. It throws a {@link StorageException} of
-     *     the kind DAMAGED_ROWS if rows would be lost permanently
+     * @param copy copies the first database to the second. It throws a {@link StorageException} if a row that is in use
+     *     cannot be read
      */
     public static KvStore open(
             Path database, DataMemory memory, LongSupplier usableBytes, BiConsumer<KvReader, KvStore> copy) {
@@ -77,7 +77,7 @@ public final class DatabaseRepair {
             damaged.close();
             LocalFiles.rename(beside(database, ".copying"), beside(database, ".copied"));
             finish(database);
-            LOG.warn("Repaired the damaged data in {}: all readable rows were copied", database);
+            LOG.warn("Repaired the damaged data in {}: all replicas were copied", database);
             return new RocksKvStore(database, memory);
         } catch (IOException e) {
             throw new StorageException(
@@ -111,10 +111,7 @@ public final class DatabaseRepair {
                     usableBytes >> 20);
             return false;
         }
-        LOG.warn(
-                "Repairing the damaged data in {}: copying all readable rows, {} MB",
-                database,
-                (neededBytes >> 20) + 1);
+        LOG.warn("Repairing the damaged data in {}: copying all replicas, {} MB", database, (neededBytes >> 20) + 1);
         return true;
     }
 
@@ -128,7 +125,8 @@ public final class DatabaseRepair {
             return true;
         } catch (StorageException e) {
             LOG.error(
-                    "Cannot repair the damaged data in {}: the readable rows are available, but files are not compacted: {}",
+                    "Keeping the damaged data in {} until other nodes have replaced the unreadable replicas. The readable"
+                            + " rows are available, but files are not compacted: {}",
                     database,
                     e.getMessage());
         }

@@ -24,9 +24,8 @@ final class RocksErrors {
         return new StorageException(
                 StorageException.Kind.CORRUPT,
                 "Cannot " + action + " " + where + ": " + e.getMessage()
-                        + ". A file is damaged. Start again: all readable rows"
-                        + " are then copied into a new database, which needs free space, and the other rows come from"
-                        + " other nodes. If there are no other nodes, restore a backup.",
+                        + ". A file is damaged. Start again: the readable rows are then available, and the other rows come"
+                        + " from other nodes. If there are no other nodes, restore a backup.",
                 e);
     }
 

@@ -75,6 +75,7 @@ public final class RocksKvStore implements KvStore {
     private final Cache cache;
     private final RocksDB db;
     private final Opening opening;
+    private final boolean compacts;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
@@ -106,6 +107,7 @@ public final class RocksKvStore implements KvStore {
     }
 
     private RocksKvStore(Path directory, DataMemory memory, Env env, boolean compacts) {
+        this.compacts = compacts;
         where = directory.toString();
         files = env == null ? directory : null;
         users = new CloseGuard("data", where);
@@ -209,6 +211,11 @@ public final class RocksKvStore implements KvStore {
         } catch (IOException e) {
             return null;
         }
+    }
+
+    @Override
+    public boolean isUnrepaired() {
+        return !compacts;
     }
 
     @Override

@@ -345,6 +345,11 @@ public final class BlockStore implements KvStore {
     }
 
     @Override
+    public boolean isUnrepaired() {
+        return stored.isUnrepaired();
+    }
+
+    @Override
     public boolean isInMemory() {
         return stored.isInMemory();
     }

@@ -28,10 +28,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The quarantined peers of this Store: replicas that differ from the majority or cannot be read.
  *
- * <p>A damaged peer stops serving immediately, and a durable record excludes it from later starts of the Store. It
- * leaves its group at the end of the round; a leader first transfers its leadership, for at most one election timeout.
- * From then on it neither votes nor acknowledges entries. The other peers remove it from the Region, and then its rows
- * are deleted. Used by the loop alone.
+ * <p>A damaged peer stops serving immediately. It leaves its group at the end of the round; a leader first transfers
+ * its leadership, for at most one election timeout. From then on it neither votes nor acknowledges entries. The other
+ * peers remove it from the Region, and then its rows are deleted. Until then its log and rows stay as after a crash.
+ * Used by the loop alone.
  */
 public final class QuarantinedPeers {
     private static final Logger LOG = LoggerFactory.getLogger(QuarantinedPeers.class);
@@ -81,11 +81,17 @@ public final class QuarantinedPeers {
         return is;
     }
 
-    /** Adds the durable record that a peer is quarantined. */
-    public static void addRecord(KvBatch batch, long regionId, long peerId, String why) {
+    /** Excludes a peer with wrong rows from later starts, where no read would notice them. Durable on return. */
+    void record(RegionPeer peer, String why) {
+        if (peer.removed() || !peer.isQuarantined() || failPoints.hit("corrupt-peer-not-noted")) {
+            return;
+        }
         CorruptPeer note =
-                CorruptPeer.newBuilder().setPeerId(peerId).setReason(why).build();
-        batch.put(Family.META, RegionData.key('c', regionId), note.toByteArray());
+                CorruptPeer.newBuilder().setPeerId(peer.peerId()).setReason(why).build();
+        KvBatch batch = data.batch();
+        batch.put(Family.META, RegionData.key('c', peer.region().getId()), note.toByteArray());
+        data.write(batch);
+        data.sync();
     }
 
     /** Stops serving with a damaged peer. {@link #closeQuarantined} removes it from its group. */
@@ -93,16 +99,9 @@ public final class QuarantinedPeers {
         if (peer.removed() || peer.isQuarantined() || failPoints.hit("corrupt-peer-goes-on")) {
             return;
         }
-        LOG.error("Quarantining {}: {}", peer.group(), why);
-        long regionId = peer.region().getId();
+        LOG.error("Quarantining {}. Its rows stay until another replica is known to be sound: {}", peer.group(), why);
         peer.quarantine();
-        if (!failPoints.hit("corrupt-peer-not-noted")) {
-            KvBatch batch = data.batch();
-            addRecord(batch, regionId, peer.peerId(), why);
-            data.write(batch);
-            data.sync();
-        }
-        deadlineTicks.put(regionId, ticks + groups.electionTicks());
+        deadlineTicks.put(peer.region().getId(), ticks + groups.electionTicks());
         transferLeader(peer, alsoCorrupt);
     }
 

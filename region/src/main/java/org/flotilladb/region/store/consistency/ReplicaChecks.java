@@ -41,6 +41,9 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
     private static final int MAX_REMEMBERED = 64;
 
     private static final int REPEAT_EVERY_TICKS = 10;
+    /** A quarantined peer repeats its notice several times in this time, unless a restart has ended its quarantine. */
+    private static final int NOTICE_VALID_TICKS = 50;
+
     /** A busy Store still reads 5 MB a second. */
     private static final long TIMEOUT_NS_PER_BYTE = 200;
     /**
@@ -77,7 +80,7 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
         void send(RegionPeer from, long toPeer, ReplicaCheck about);
 
         /** Quarantines a replica that differs from the majority. */
-        void quarantine(RegionPeer peer, String why);
+        void differs(RegionPeer peer, String why);
 
         /** Handles rows that cannot be read. The range version identifies the Region that they belong to. */
         void unreadable(long regionId, long rangeVersion, StorageException why);
@@ -87,7 +90,8 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
 
     /** The known problems of a Region's replicas. */
     private static final class Findings {
-        private final TreeSet<Long> corrupt = new TreeSet<>();
+        /** The quarantined peers, and the tick at which each was last known to be so. */
+        private final TreeMap<Long, Long> corrupt = new TreeMap<>();
         /** Verdicts that are sent repeatedly, until the peer confirms its quarantine. */
         private final TreeMap<Long, PeerChecksum> unconfirmed = new TreeMap<>();
 
@@ -186,10 +190,10 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
         }
         for (long corrupt : outcome.getCorruptPeersList()) {
             if (corrupt == peer.peerId()) {
-                replicas.quarantine(peer, outcome.getMessage());
+                replicas.differs(peer, outcome.getMessage());
             } else {
                 Findings found = findingsOf(regionId);
-                found.corrupt.add(corrupt);
+                found.corrupt.put(corrupt, ticks);
                 found.unconfirmed.put(corrupt, comparison.of(corrupt));
                 sendVerdict(peer, comparison.of(corrupt));
             }
@@ -211,7 +215,7 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
     void peerQuarantined(RegionPeer peer, long outPeer) {
         if (GroupMembership.peer(peer.region(), outPeer) != null) {
             Findings found = findingsOf(peer.region().getId());
-            found.corrupt.add(outPeer);
+            found.corrupt.put(outPeer, ticks);
             found.unconfirmed.remove(outPeer);
         }
     }
@@ -219,7 +223,7 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
     /** The peers of a Region that are known to be quarantined or damaged. */
     TreeSet<Long> corruptPeers(long regionId) {
         Findings found = problems.get(regionId);
-        return found == null ? new TreeSet<>() : found.corrupt;
+        return found == null ? new TreeSet<>() : new TreeSet<>(found.corrupt.keySet());
     }
 
     /** The log index at which the replicas differed without a majority, or 0. */
@@ -271,7 +275,7 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
         Remembered own =
                 new Remembered(peer.region().getId(), peer.region().getEpoch().getRangeVersion(), wrong);
         if (wrong.getPeerId() == peer.peerId() && remembered.contains(own)) {
-            replicas.quarantine(
+            replicas.differs(
                     peer,
                     "Region " + peer.region().getId() + ": this replica, peer " + peer.peerId()
                             + ", differs from the majority at entry " + wrong.getIndex());
@@ -306,8 +310,12 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
             if (peer == null || !peer.isInitialized()) {
                 return true;
             }
-            found.corrupt.removeIf(id -> GroupMembership.peer(peer.region(), id) == null);
-            found.unconfirmed.keySet().retainAll(found.corrupt);
+            found.corrupt.keySet().removeIf(id -> GroupMembership.peer(peer.region(), id) == null);
+            found.unconfirmed.keySet().retainAll(found.corrupt.keySet());
+            found.corrupt
+                    .entrySet()
+                    .removeIf(out -> ticks - out.getValue() > NOTICE_VALID_TICKS
+                            && !found.unconfirmed.containsKey(out.getKey()));
             return found.corrupt.isEmpty() && found.differAt == 0;
         });
         problems.forEach((regionId, found) -> {

@@ -40,14 +40,27 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaHealth.class);
     private static final int ANNOUNCE_EVERY_TICKS = 10;
     private static final int LOCATE_EVERY_TICKS = 100;
+    private static final int REMIND_EVERY_TICKS = 600;
+    /** A node that has not restarted by then accepts new peers on its damaged files. */
+    private static final int AWAIT_REPAIR_TICKS = 300;
 
     /** The newest known membership of Regions whose peer on this Store is damaged. */
     private final TreeMap<Long, Region> membersNow = new TreeMap<>();
 
     private final QuarantinedPeers corrupt;
     private final ReplicaChecks checks;
+    private final FullReads reads;
     /** Damaged peers that are not quarantined, because their group needs their votes. By Region. */
     private final TreeMap<Long, Damaged> damaged = new TreeMap<>();
+
+    /**
+     * The Regions that have prevented the repair of the files. They get no new peer before the next repair: a read of
+     * its rows could meet the damaged block again.
+     */
+    private final TreeSet<Long> unrepaired = new TreeSet<>();
+
+    private final boolean filesAreUnrepaired;
+    private long lastDamageTicks;
 
     private final Supplier<StoreReplicas> regions;
     private final Notices notices;
@@ -78,6 +91,8 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
         this.notices = notices;
         corrupt = new QuarantinedPeers(settings.groups(), clock, data, logs, settings.failPoints());
         checks = new ReplicaChecks(settings.checks(), clock, scheduler, loop, counters, this);
+        reads = new FullReads(settings.checks(), scheduler, loop, data, this);
+        filesAreUnrepaired = data.isUnrepaired();
     }
 
     public ReplicaChecks checks() {
@@ -138,7 +153,12 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     }
 
     @Override
-    public void quarantine(RegionPeer peer, String why) {
+    public void differs(RegionPeer peer, String why) {
+        quarantine(peer, why);
+        corrupt.record(peer, why);
+    }
+
+    private void quarantine(RegionPeer peer, String why) {
         corrupt.quarantine(peer, checks.corruptPeers(peer.region().getId()), why);
         checks.replaced(peer.region().getId());
         regions.get().hide(peer);
@@ -156,7 +176,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     }
 
     /**
-     * Quarantines a replica that has lost rows. If its group has no quorum without this peer, the peer stays as a
+     * Quarantines a replica with unreadable rows until the next start, when their cause may be gone. If its group has no quorum without this peer, the peer stays as a
      * voter, transfers its leadership, and is quarantined later.
      */
     private void replaceDamaged(RegionPeer peer, StorageException why) {
@@ -236,7 +256,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     /** Whether a replica on this Store is damaged and not replaced yet. */
     public boolean hasDamage() {
-        return !corrupt.all().isEmpty() || !damaged.isEmpty();
+        return !corrupt.all().isEmpty() || !damaged.isEmpty() || (!unrepaired.isEmpty() && reads.isBusy());
     }
 
     // ---- messages --------------------------------------------------------------------------------------------------
@@ -274,7 +294,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     public boolean rejects(GroupMessage wire, long peerId) {
         QuarantinedPeers.QuarantinedPeer out = corrupt.get(wire.getGroupId());
         if (out == null) {
-            return false;
+            return unrepaired.contains(wire.getGroupId());
         }
         if (peerId > out.peerId()
                 && wire.getEpoch().getConfVersion() > out.region().getEpoch().getConfVersion()) {
@@ -304,12 +324,9 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
      */
     public void merged(Region last) {
         QuarantinedPeers.QuarantinedPeer out = corrupt.get(last.getId());
-        // While the target has a peer on this Store, that peer may still need these rows. Then it must find that they
-        // are damaged.
-        boolean mayBeNeeded = corrupt.get(last.getMerging().getTarget().getId()) == null
-                && !regions.get().isTargetRemoved(last);
+        // While the target has a peer on this Store, even a quarantined one, that peer may still need these rows.
         if (out != null
-                && !mayBeNeeded
+                && regions.get().isTargetRemoved(last)
                 && last.getEpoch().getRangeVersion() >= out.region().getEpoch().getRangeVersion()) {
             corrupt.merged(out, last);
         }
@@ -331,12 +348,38 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
                 : "peers " + out + " of Region " + region.getId() + " are corrupt and do not vote: replace them first";
     }
 
+    @Override
+    public String changeDelay(Region region, ChangePeersRequest request) {
+        Region after = GroupMembership.after(region, request);
+        boolean losesCopy = GroupMembership.confState(after).voters().size()
+                        < GroupMembership.confState(region).voters().size()
+                || corruptPeers(region.getId()).stream()
+                        .anyMatch(id ->
+                                GroupMembership.peer(region, id) != null && GroupMembership.peer(after, id) == null);
+        RegionPeer leader = get(region.getId());
+        return !losesCopy
+                        || (leader != null
+                                && leader.witness().hasRows(leader.peerId())
+                                && !damaged.containsKey(region.getId())
+                                && reads.isSound(leader))
+                ? null
+                : "no replica of Region " + region.getId() + " is removed before its leader has read all its own rows";
+    }
+
     // ---- time ------------------------------------------------------------------------------------------------------
 
     public void tick() {
         ticks++;
         corrupt.tick();
         checks.tick();
+        if (filesAreUnrepaired) {
+            prepareRepair();
+        }
+        reads.tick();
+        if (ticks % REMIND_EVERY_TICKS == 0 && hasDamage()) {
+            remind();
+        }
+
         if (ticks % ANNOUNCE_EVERY_TICKS == 0) {
             checkDamaged();
         }
@@ -353,6 +396,27 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
                 regions.get().locate(out.region().getStart(), newer -> learnMembers(regionId, newer));
             }
         }
+    }
+
+    /** Finds all replicas that have prevented the repair, so that they are replaced before the next start. */
+    private void prepareRepair() {
+        if (ticks == 3 * ANNOUNCE_EVERY_TICKS) {
+            // By now the other quarantined peers are known, so a peer that its group needs stays.
+            regions.get().after(0).forEach(peer -> reads.request(peer.region().getId()));
+        }
+        corrupt.all().forEach(out -> unrepaired.add(out.region().getId()));
+        if (hasDamage()) {
+            lastDamageTicks = ticks;
+        } else if (ticks - lastDamageTicks > AWAIT_REPAIR_TICKS) {
+            unrepaired.clear();
+        }
+    }
+
+    private void remind() {
+        LOG.error(
+                "{} replicas on this Store are damaged. Their files stay until other replicas are known to be sound. If"
+                        + " all nodes report this, look for a common cause, remove it, and restart the nodes",
+                corrupt.all().size() + damaged.size());
     }
 
     private void locateMembers(long regionId) {
@@ -375,5 +439,6 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     public void close(String reason) {
         checks.close(reason);
+        reads.close();
     }
 }

@@ -153,7 +153,7 @@ public final class MajorityRecovery {
             covered =
                     Collections.max(List.of(covered, region.getEnd()), ByteString.unsignedLexicographicalComparator());
         }
-        throw SurvivingStore.refused("The directories have no replica of the Region with the key '"
+        throw SurvivingStore.refused("The directories have no readable replica of the Region with the key '"
                 + HexFormat.of().formatHex(covered.toByteArray())
                 + "': name the directories of all surviving nodes, or restore a backup");
     }

@@ -2,7 +2,9 @@ package org.flotilladb.region.store.recovery;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.KnownLives;
@@ -32,18 +34,22 @@ import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreHistory;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The databases of a stopped Store that has survived the loss of a majority. The caller has opened them, and nothing
  * else uses them. Not thread-safe.
  */
 public final class SurvivingStore {
+    private static final Logger LOG = LoggerFactory.getLogger(SurvivingStore.class);
     private static final int MAX_READ_BYTES = 1 << 20;
 
     private final String name;
     private final LogStore logs;
     private final KvStore data;
     private final KnownCluster known;
+    private final Map<Region, Boolean> readable = new HashMap<>();
     private final Environment environment;
 
     /**
@@ -114,11 +120,25 @@ public final class SurvivingStore {
         return all;
     }
 
-    /** The Regions with a usable replica on this Store. */
+    /** The Regions with a sound replica on this Store. All rows are read, because the recovery deletes the other replicas. */
     List<Region> regions() {
         return RegionData.regions(data).stream()
                 .filter(region -> RegionData.corrupt(data, region.getId()) == null)
+                .filter(region -> readable.computeIfAbsent(region, this::isReadable))
                 .toList();
+    }
+
+    private boolean isReadable(Region region) {
+        try {
+            RegionCopy.read(data, region, (_, _, _) -> {});
+            return true;
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.DAMAGED_ROWS) {
+                throw e;
+            }
+            LOG.error("The recovery cannot use Region {} in {}: {}", region.getId(), name, e.getMessage());
+            return false;
+        }
     }
 
     /** Returns the position of a log. It is (0, 0) if there is none. */

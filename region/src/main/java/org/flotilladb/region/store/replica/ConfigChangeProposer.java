@@ -183,7 +183,7 @@ final class ConfigChangeProposer {
     }
 
     /**
-     * Why the change must wait: a new voter has not caught up, or the Store of a new peer is unknown. Null if it need
+     * Why the change must wait: a new voter has not caught up, the Store of a new peer is unknown, or the last sound replica might leave. Null if it need
      * not.
      */
     private String notReady(ChangePeersRequest request) {
@@ -199,7 +199,7 @@ final class ConfigChangeProposer {
                 return "Store " + Long.toHexString(change.getPeer().getStoreId()) + " is not known yet";
             }
         }
-        return null;
+        return health.changeDelay(region, request);
     }
 
     /** Starts a leader transfer. */

@@ -33,6 +33,12 @@ public interface ConsistencyChecker {
     String changeRejection(Region region, ChangePeersRequest request);
 
     /**
+     * Why the leader does not propose a change of membership yet: it gives up a replica, and the leader's own is not
+     * known to be sound. Null if it may.
+     */
+    String changeDelay(Region region, ChangePeersRequest request);
+
+    /**
      * Quarantines a replica whose rows cannot be read. Throws the exception again if no other replica can have the
      * rows: then the Store stops.
      */

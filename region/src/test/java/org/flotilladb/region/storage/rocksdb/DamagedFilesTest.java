@@ -140,7 +140,7 @@ class DamagedFilesTest {
         for (int opened = 0; opened < 2; opened++) {
             StorageException failure = failureOfCompaction();
             assertEquals(StorageException.Kind.CORRUPT, failure.kind(), failure.getMessage());
-            assertTrue(failure.getMessage().contains("all readable rows are then copied"), failure.getMessage());
+            assertTrue(failure.getMessage().contains("the readable rows are then available"), failure.getMessage());
         }
         int lost = 0;
         try (RocksKvStore again = new RocksKvStore(data(1), DataMemory.ofCache(1 << 20))) {
@@ -205,7 +205,7 @@ class DamagedFilesTest {
         assertTrue(
                 damaged.failure() instanceof StorageException stopped
                         && stopped.kind() == StorageException.Kind.CORRUPT
-                        && stopped.getMessage().contains("all readable rows are then copied"),
+                        && stopped.getMessage().contains("the readable rows are then available"),
                 () -> "" + damaged.failure());
         life.write();
         assertEquals(0, life.refused());

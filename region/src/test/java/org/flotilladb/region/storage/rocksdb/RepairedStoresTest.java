@@ -19,7 +19,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
@@ -118,6 +120,16 @@ class RepairedStoresTest {
         stopped.write();
         stopped.close();
 
+        StoresOnDisk unrepaired = new StoresOnDisk(directory, 3, CheckSettings.ON_DEMAND);
+        assertTrue(DatabaseRepair.isNoted(StoresOnDisk.data(directory, 1)), "no other replica is known to be sound");
+        unrepaired.await("the damage is found", unrepaired.stores.get(0)::hasDamage);
+        unrepaired.await(
+                "the replica is removed", () -> !unrepaired.stores.get(0).hasDamage());
+        // The time after which a node restarts.
+        unrepaired.run(5000);
+        assertNull(peer(unrepaired, key(0)));
+        unrepaired.close();
+
         StoresOnDisk life = new StoresOnDisk(directory, 3);
         assertFalse(DatabaseRepair.isNoted(StoresOnDisk.data(directory, 1)));
         Store healed = life.stores.get(0);
@@ -130,6 +142,32 @@ class RepairedStoresTest {
         life.write();
         assertEquals(0, life.refused());
         life.close();
+    }
+
+    @Test
+    void storesThatAllMisreadTheirFilesLoseNothing() throws IOException {
+        StoresOnDisk.fill(directory, 3);
+        List<Path> misread = new ArrayList<>();
+        for (int node = 1; node <= 3; node++) {
+            misread.add(files(StoresOnDisk.data(directory, node), ".sst").get(0));
+            flip(misread.getLast(), 0.4);
+        }
+        for (int start = 0; start < 3; start++) {
+            StoresOnDisk life = new StoresOnDisk(directory, 3);
+            life.run(60_000);
+            life.stores.forEach(store -> assertTrue(store.hasDamage()));
+            life.close();
+        }
+        for (Path file : misread) {
+            flip(file, 0.4);
+        }
+        StoresOnDisk sound = new StoresOnDisk(directory, 3);
+        assertEquals(0, sound.refused());
+        for (int node = 1; node <= 3; node++) {
+            assertTrue(sound.usesOriginalReplica(node));
+            assertFalse(DatabaseRepair.isNoted(StoresOnDisk.data(directory, node)));
+        }
+        sound.close();
     }
 
     // ---- one database ----------------------------------------------------------------------------------------------

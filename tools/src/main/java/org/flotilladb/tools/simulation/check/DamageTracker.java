@@ -21,13 +21,29 @@ public final class DamageTracker {
     private final TreeMap<Integer, TreeMap<Long, Integer>> metByNode = new TreeMap<>();
     private final TreeMap<Integer, TreeSet<Long>> corruptedByNode = new TreeMap<>();
 
+    private boolean isCommon;
+
+    /** While all replicas have the same fault, their Region needs some of the damaged ones. */
+    public void isCommon(boolean common) {
+        isCommon = common;
+    }
+
+    public boolean isCommon() {
+        return isCommon;
+    }
+
+    /** A node that starts again tries its replicas again. */
+    public void restarted(int node) {
+        metByNode.getOrDefault(node, new TreeMap<>()).replaceAll((_, _) -> 0);
+    }
+
     /** Called when a node has read a damaged row. */
     public void met(int node, List<PeerView> peers, byte[] row) {
         for (PeerView peer : peers) {
             if (peer.region() != null && contains(peer.region(), row)) {
                 int times =
                         metByNode.computeIfAbsent(node, n -> new TreeMap<>()).merge(peer.groupId(), 1, Integer::sum);
-                if (times > MAX_READS && canBeSpared(peer.region())) {
+                if (times > MAX_READS && !isCommon && canBeSpared(peer.region())) {
                     throw new SimulationFailure("node " + node + " still uses its replica of Region " + peer.groupId()
                             + " after it has read a damaged row " + times + " times");
                 }
