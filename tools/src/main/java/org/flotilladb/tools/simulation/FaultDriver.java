@@ -224,7 +224,7 @@ final class FaultDriver {
     private void endMisreading() {
         world.servers().forEach(SimServer::repairRows);
         for (SimServer server : world.servers()) {
-            if (server.up() && server.store().hasDamage()) {
+            if (server.up() && server.store() != null && server.store().hasDamage()) {
                 server.crash();
                 world.restart(server, 0);
             }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.proto.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -624,6 +625,10 @@ final class SimWorld {
             text.append("\n  ").append(server.address()).append(server.up() ? " up" : " down");
             if (server.up()) {
                 server.peers().forEach(peer -> text.append("\n    ").append(describe(peer)));
+                for (Region out : server.store() == null ? List.<Region>of() : server.store().corruptRegions()) {
+                    text.append("\n    group ").append(out.getId()).append(" is quarantined");
+                    text.append(out.hasMerging() ? ", merging into " + out.getMerging().getTarget().getId() : "");
+                }
             }
         }
         return text.toString();

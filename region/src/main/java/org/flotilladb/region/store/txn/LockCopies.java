@@ -174,7 +174,7 @@ public final class LockCopies {
      *
      * @param sinceNs since when the holders have been able to renew their locks at this leader
      */
-    static byte[] load(KvReader data, Region region, byte[] from, MemoryLocks locks, long sinceNs) {
+    static byte[] load(KvReader data, Region region, byte[] from, MemoryLocks locks, KeyLatches latches, long sinceNs) {
         byte[] lower = RegionData.lower(region);
         int steps = 0;
         try (KvCursor stored = data.cursor(KvStore.Family.LOCK, lower, RegionData.upper(region))) {
@@ -186,6 +186,10 @@ public final class LockCopies {
                 }
                 byte[] key = MvccKeys.isLockCopy(stored.key()) ? MvccKeys.userKey(stored.key()) : null;
                 if (key != null && locks.get(key) == null) {
+                    if (latches.blocks(key, false)) {
+                        // The entry of a reader would end the lock, and leave its copy behind.
+                        return stored.key();
+                    }
                     LockRecord record = LockRecord.decode(stored.value());
                     LockCopy copy = LockCopy.parseFrom(record.value());
                     RowLock lock = locks.acquire(key, NO_KEY, record.startTs(), record.owner(), copy.getGrant());

@@ -148,7 +148,7 @@ public final class RegionTransactions {
         if (unloadedFrom != null) {
             unloadedFrom = store.failPoints().hit("lock-copies-not-loaded")
                     ? null
-                    : LockCopies.load(store.data(), region(), unloadedFrom, memoryLocks, unloadedSinceNs);
+                    : LockCopies.load(store.data(), region(), unloadedFrom, memoryLocks, latches, unloadedSinceNs);
         }
         return unloadedFrom == null;
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvStore;
@@ -44,9 +45,15 @@ class ManyLocksTest {
     @Test
     void newLeaderFindsTheCopyOfARowLockInSteps() {
         MemoryLocks locks = new MemoryLocks();
-        byte[] rest = LockCopies.load(data, Region.getDefaultInstance(), NONE, locks, 0);
+        KeyLatches latches = new KeyLatches();
+        byte[] rest = LockCopies.load(data, Region.getDefaultInstance(), NONE, locks, latches, 0);
         assertNotNull(rest);
-        assertNull(LockCopies.load(data, Region.getDefaultInstance(), rest, locks, 0));
+        List<LatchedKey> inFlight = List.of(LatchedKey.exclusive(key(LOCKS)));
+        latches.acquire(inFlight, new KeyLatches.Hold(START_TS, KeyLatches.INVISIBLE));
+        rest = LockCopies.load(data, Region.getDefaultInstance(), rest, locks, latches, 0);
+        assertNull(locks.get(key(LOCKS)), "the entry would leave the copy behind");
+        latches.release(inFlight);
+        assertNull(LockCopies.load(data, Region.getDefaultInstance(), rest, locks, latches, 0));
         assertEquals(START_TS, locks.holder(key(LOCKS), 0));
     }
 
