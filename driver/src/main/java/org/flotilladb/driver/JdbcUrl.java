@@ -36,10 +36,9 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     private static final String FORMS = "jdbc:flotilla:mem:NAME, jdbc:flotilla:file:PATH,"
             + " jdbc:flotilla:node:PATH;LISTEN=host:port;PEERS=host:port,host:port,host:port, or"
             + " jdbc:flotilla://host:port/DATABASE";
-    /**
-     * Matches a password up to the next key. It may contain a separator, although such a password should be a property.
-     */
-    private static final Pattern SECRET = Pattern.compile("(?i)(PASSWORD\\s*=).*?(?=[;&][^;&=]*=|$)");
+    /** A user before the host, also with a password that contains separators. */
+    private static final Pattern USER_INFO =
+            Pattern.compile(PREFIX + "//(?:[^;?/]*|[^;?/,:\\[]*:(?!\\d+[,;?/])[^@]*)@");
 
     private static final Pattern INIT = Pattern.compile("(?i)\\s*INIT\\s*=");
 
@@ -71,6 +70,10 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             throw malformed(url, "it must begin with " + PREFIX + "; the forms are " + FORMS);
         }
         TestedH2.require();
+        if (USER_INFO.matcher(url).lookingAt()) {
+            throw UrlSettings.error("The URL has a user or a password before '@'. Give them as the properties user and"
+                    + " password, or write " + PREFIX + "//host:port/DATABASE;USER=...;PASSWORD=... .");
+        }
         String rest = url.substring(PREFIX.length());
         int semicolon = rest.indexOf(';');
         int question = rest.indexOf('?');
@@ -318,7 +321,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             }
             afterPassword = part.trim().toUpperCase(Locale.ROOT).startsWith(UrlSetting.PASSWORD.key());
             if (equals <= 0) {
-                throw malformed(url, "'" + part + "' is not KEY=VALUE");
+                throw malformed(url, "'" + UrlSecrets.hiddenInUrl(part) + "' is not KEY=VALUE");
             }
             String key = part.substring(0, equals);
             if (!add(url, settings, key, part.substring(equals + 1)) && unknown == null) {
@@ -387,12 +390,8 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     }
 
     private static SQLException malformed(String url, String why) {
-        return UrlSettings.error("The URL " + masked(url) + " is invalid: " + why + ".");
-    }
-
-    /** Hides the password in a URL. */
-    private static String masked(String url) {
-        return url == null ? "null" : SECRET.matcher(url).replaceAll("$1***");
+        return UrlSettings.error(
+                "The URL " + UrlSecrets.hiddenInUrl(String.valueOf(url)) + " is invalid: " + why + ".");
     }
 
     /** Returns the URL without settings. */

@@ -224,6 +224,14 @@ class JdbcUrlTest {
     @Test
     void messagesHidePassword() throws SQLException {
         for (String rest : List.of(
+                "//app:hush@/main",
+                "//app:hush@db:7411/main",
+                "//app:a/hush;x@db/main",
+                "//app:hush?x@db/main",
+                "other://app:hush@db/main",
+                "mem:x;PASSWORD:hush",
+                "mem:x;PASWORD=hush;=1",
+                "mem:x?pwd=hush&=1",
                 "mem:x;PASSWORD=hush;NODES=many;=1",
                 "mem:x?password=hush&=1",
                 "mem:x;PASSWORD=hush;=1",

@@ -11,6 +11,7 @@ import java.sql.Statement;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.flotilladb.console.ConsoleServer;
+import org.flotilladb.driver.UrlSecrets;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
@@ -65,9 +66,9 @@ final class DemoCommand implements Callable<Integer> {
         try (Connection connection = DriverManager.getConnection(url)) {
             ConnectionOptions.printWarnings(connection);
             if (SampleData.isLoaded(connection)) {
-                System.err.println("The database already has the sample data: " + url);
+                System.err.println("The database already has the sample data: " + UrlSecrets.hiddenIn(url));
             } else {
-                System.err.println("Loading sample data into " + url + " ...");
+                System.err.println("Loading sample data into " + UrlSecrets.hiddenIn(url) + " ...");
                 long startNs = System.nanoTime();
                 new SampleData(seed, customers).load(connection);
                 if (otherUrl == null) {

@@ -12,6 +12,7 @@ import java.security.Security;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Properties;
+import org.flotilladb.driver.UrlSecrets;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.ChangesCommand;
@@ -148,7 +149,7 @@ public final class Main implements Runnable {
     }
 
     private static int failed(Exception e, PrintStream err, boolean isVerbose) {
-        err.println("flotilla: " + ErrorFormatter.of(e));
+        err.println("flotilla: " + UrlSecrets.hiddenIn(ErrorFormatter.of(e)));
         if (isVerbose) {
             e.printStackTrace(err);
         }
@@ -195,7 +196,7 @@ public final class Main implements Runnable {
         String end = message.endsWith(".") || message.endsWith("?") ? "" : ".";
         e.getCommandLine()
                 .getErr()
-                .println("flotilla: " + message + end + " See '"
+                .println("flotilla: " + UrlSecrets.hiddenIn(message) + end + " See '"
                         + e.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
         return CommandLine.ExitCode.USAGE;
     }

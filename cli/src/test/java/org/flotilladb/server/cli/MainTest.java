@@ -47,6 +47,15 @@ class MainTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"postgres://app:hush@db/shop", "jdbc:none://db?password=hush", "jdbc:none:x;PASSWORD=hush"})
+    void errorsHideThePasswordOfAUrl(String url) {
+        for (String command : List.of("shell", "status", "check", "classpath")) {
+            CapturedMain run = CapturedMain.run(command, url);
+            assertTrue(run.code() != 0 && !run.err().contains("hush"), run.err());
+        }
+    }
+
     @Test
     void helpCommandPrintsHelp() {
         assertEquals(CapturedMain.run("--help"), CapturedMain.run("help"));

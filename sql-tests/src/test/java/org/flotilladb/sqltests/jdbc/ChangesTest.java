@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -179,13 +180,63 @@ class ChangesTest {
     void userSeesOnlyTablesThatItMayReadNow() throws SQLException {
         run("CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON names TO clerk");
         run("DELETE FROM prices; INSERT INTO names VALUES 'a'");
-        String all = "SELECT TABLE_NAME FROM FLOTILLA_CHANGES('" + from + "', FLOTILLA_POSITION()";
+        String all = "SELECT TABLE_NAME, KIND FROM FLOTILLA_CHANGES('" + from + "', FLOTILLA_POSITION()";
         try (Connection clerk = DriverManager.getConnection(url, "clerk", "p")) {
-            assertEquals(List.of("NAMES"), rows(clerk, all + ")"));
+            assertEquals(List.of("NAMES|RESET", "NAMES|INSERT"), rows(clerk, all + ")"));
             assertEquals("90096", stateOf(clerk, all + ", 'prices')"));
             assertEquals("90096", stateOf(clerk, "CALL FLOTILLA_SUBSCRIBE('s', 'prices')"));
             run("REVOKE SELECT ON names FROM clerk");
             assertEquals(List.of(), rows(clerk, all + ")"));
+        }
+    }
+
+    /** The clerk's own SELECT is the judge of what it may learn of each moment. */
+    @Test
+    void userGetsExactlyTheChangesOfTheTimesWithItsRight() throws SQLException {
+        run("CREATE USER clerk PASSWORD 'p'; CREATE ROLE staff; CREATE ROLE team");
+        List<String> rights = List.of(
+                "SELECT ON prices %s clerk",
+                "SELECT ON prices %s staff",
+                "SELECT ON prices %s PUBLIC",
+                "SELECT ON SCHEMA PUBLIC %s clerk",
+                "staff %s team",
+                "team %s clerk",
+                "team %s PUBLIC");
+        Random random = new Random(Long.getLong("flotilla.seed", 1));
+        List<String> readable = new ArrayList<>();
+        try (Connection clerk = connectClerk()) {
+            for (int step = 100; step < 160; step++) {
+                String right = rights.get(random.nextInt(rights.size()));
+                boolean grants = random.nextInt(5) < (right.contains("ON") && !right.contains("staff") ? 1 : 4);
+                run(
+                        random.nextInt(10) == 0
+                                ? "ALTER USER clerk ADMIN TRUE"
+                                : grants ? "GRANT " + right.formatted("TO") : "REVOKE " + right.formatted("FROM"));
+                run("INSERT INTO prices VALUES (" + step + ", 0)");
+                try {
+                    rows(clerk, "SELECT * FROM prices");
+                    readable.add("{\"ID\":" + step + "}");
+                } catch (SQLException e) {
+                    assertEquals("90096", e.getSQLState());
+                }
+                run("ALTER USER clerk ADMIN FALSE");
+            }
+            run("GRANT SELECT ON prices TO clerk");
+            assertEquals(readable, rows(clerk, keysSinceStart()));
+        }
+    }
+
+    private String keysSinceStart() {
+        return "SELECT ROW_KEY FROM FLOTILLA_CHANGES('" + from + "', NULL, 'prices') WHERE ROW_KEY IS NOT NULL";
+    }
+
+    @Test
+    void userGetsNoChangesByTheRightOfAnEarlierUserWithItsName() throws SQLException {
+        String create = "CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON prices TO clerk";
+        run(create + "; DELETE FROM prices WHERE id = 1; DROP USER clerk; " + create);
+        run("DELETE FROM prices");
+        try (Connection clerk = connectClerk()) {
+            assertEquals(List.of("{\"ID\":2}"), rows(clerk, keysSinceStart()));
         }
     }
 

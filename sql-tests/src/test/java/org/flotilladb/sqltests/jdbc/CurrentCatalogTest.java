@@ -143,6 +143,65 @@ class CurrentCatalogTest {
         }
     }
 
+    private static Connection writer(String place, String isolation) throws SQLException {
+        Connection user = user(place);
+        rows(user, "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL " + isolation);
+        rows(user, READ);
+        rows(user, "INSERT INTO queue VALUES 2");
+        return user;
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            GRANT ALL ON salaries TO reports; REVOKE ALL ON salaries FROM reports
+            GRANT ALL ON salaries TO reports; REVOKE SELECT, UPDATE ON salaries FROM reports
+            GRANT ALL ON salaries TO reports; EXECUTE IMMEDIATE 'REVOKE ALL ON salaries FROM reports'
+            GRANT ALL ON salaries TO PUBLIC; REVOKE ALL ON salaries FROM PUBLIC
+            GRANT ALL ON SCHEMA PUBLIC TO reports; REVOKE ALL ON SCHEMA PUBLIC FROM reports
+            GRANT ALTER ANY SCHEMA TO reports; REVOKE ALTER ANY SCHEMA FROM reports
+            GRANT staff TO reports; REVOKE staff FROM reports
+            GRANT staff TO reports; DROP ROLE staff
+            """)
+    void revokeReachesATransactionWithWrites(String grant, String revoke) throws SQLException {
+        change("REVOKE ALL ON salaries FROM reports");
+        for (String place : List.of("CLIENT", "NODE")) {
+            for (String isolation : List.of("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")) {
+                for (String sql : List.of(READ, READ + " WHERE id = 1", "UPDATE salaries SET id = 5 WHERE id = 1")) {
+                    change("CREATE ROLE IF NOT EXISTS staff", "GRANT ALL ON salaries TO staff", grant);
+                    try (Connection user = writer(place, isolation)) {
+                        change(revoke);
+                        assertEquals("40001", error(user, sql), place + " " + isolation + " " + sql);
+                        user.rollback();
+                        assertEquals("90096", error(user, sql));
+                    }
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"READ COMMITTED", "SERIALIZABLE"})
+    void transactionOutlastsRevocationsThatItDoesNotMeet(String isolation) throws SQLException {
+        change("CREATE USER IF NOT EXISTS other PASSWORD 'o'", "GRANT ALL ON queue TO other");
+        try (Connection user = writer("CLIENT", isolation)) {
+            change("REVOKE ALL ON queue FROM other", "REVOKE ALL ON salaries FROM reports");
+            rows(user, "INSERT INTO queue VALUES 3");
+            rows(user, "COMMIT");
+        }
+        assertEquals(List.of("1", "2", "3"), rows(admin, "SELECT * FROM queue"));
+    }
+
+    @Test
+    void formerAdministratorLosesItsRightsInItsTransaction() throws SQLException {
+        change("REVOKE ALL ON salaries FROM reports", "ALTER USER reports ADMIN TRUE");
+        try (Connection user = writer("CLIENT", "READ COMMITTED")) {
+            change("ALTER USER reports ADMIN FALSE");
+            assertEquals("40001", error(user, READ));
+            user.rollback();
+            assertEquals("90096", error(user, READ));
+        }
+    }
+
     @Test
     void preparedStatementLosesARightThatItsOwnProcessRevokes() throws SQLException {
         try (Connection user = user("CLIENT");

@@ -30,8 +30,9 @@ public final class StatementShapes {
     /** The text in one line, without comments, with {@code ?} for each value and {@code ...} for further values and rows of a list. */
     public static String of(String sql, boolean isDdl) {
         String read = sql.substring(0, Math.min(sql.length(), MAX_READ_CHARS));
-        String shape =
-                SPACES.matcher(withoutValues(read, isDdl)).replaceAll(" ").strip();
+        String shape = SPACES.matcher(withoutValues(read, isDdl, false))
+                .replaceAll(" ")
+                .strip();
         shape = ROWS.matcher(LIST.matcher(shape).replaceAll("?, ...")).replaceAll("$1, ...");
         return shortened(read.length() < sql.length() && !shape.endsWith("...") ? shape + " ..." : shape);
     }
@@ -46,7 +47,7 @@ public final class StatementShapes {
                 .replace("/*", "#<")
                 .replace("*/", ">#")
                 .replace('\n', '\u00b6');
-        String shape = withoutValues(marked, false)
+        String shape = withoutValues(marked, false, true)
                 .replace("#<", "/*")
                 .replace(">#", "*/")
                 .replace('\u00b6', '\n');
@@ -54,7 +55,8 @@ public final class StatementShapes {
         return read.length() < plan.length() ? shape + " ..." : shape;
     }
 
-    private static String withoutValues(String sql, boolean isDdl) {
+    /** @param inNames whether names in quotes lose their values, too: H2 names a column of a derived table after its expression */
+    private static String withoutValues(String sql, boolean isDdl, boolean inNames) {
         List<SqlToken> tokens = SqlToken.code(sql);
         StringBuilder text = new StringBuilder(sql.length());
         for (int i = 0; i < tokens.size(); i++) {
@@ -69,10 +71,16 @@ public final class StatementShapes {
                 last++;
             }
             boolean isValue = isPassword || last > i || !(token.isName() || token.kind() == SqlToken.Kind.SYMBOL);
-            text.append(isValue ? "?" : token.text());
+            boolean mayHaveValue = inNames && token.kind() == SqlToken.Kind.QUOTED_NAME;
+            text.append(isValue ? "?" : mayHaveValue ? nameWithoutValues(token) : token.text());
             i = last;
         }
         return text.toString();
+    }
+
+    private static String nameWithoutValues(SqlToken name) {
+        String masked = withoutValues(name.unquoted(), false, true);
+        return masked.equals(name.unquoted()) ? name.text() : '"' + masked.replace("\"", "\"\"") + '"';
     }
 
     private static boolean followsPasswordKeyword(List<SqlToken> tokens, int index) {

@@ -2,9 +2,11 @@ package org.flotilladb.engine.internal.catalog;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -48,6 +50,7 @@ public final class SchemaChange {
     private final MirrorVersion mirror;
     private final long token = ThreadLocalRandom.current().nextLong();
     private final TreeSet<Long> tables = new TreeSet<>();
+    private final TreeSet<Long> revocations = new TreeSet<>();
     private byte[] announced;
     private byte[] guardedKey;
     private boolean isByJob;
@@ -113,6 +116,11 @@ public final class SchemaChange {
     /** Takes the place of a fence for a table that this statement has created: no other transaction knows its number. */
     public void ownsNewTable(long table) {
         tables.add(table);
+    }
+
+    /** Adds marks of {@link Revocations} to the next version. */
+    public void revokes(Collection<Long> marks) {
+        revocations.addAll(marks);
     }
 
     private void replaceAnnouncement() {
@@ -237,7 +245,10 @@ public final class SchemaChange {
                     "The catalog was changed by another process while this statement changed it: run it again.");
         }
         ending.changesCatalog();
-        before.writeNext(ending, mirror.databaseId(), tables);
+        before.writeNext(
+                ending,
+                mirror.databaseId(),
+                Stream.concat(tables.stream(), revocations.stream()).toList());
         if (there != null) {
             ending.delete(announcementKey());
         }

@@ -254,6 +254,25 @@ public final class RowCodec {
         return lobs;
     }
 
+    /** Returns a row with NULL in the columns that were dropped. */
+    public static byte[] withoutDroppedColumns(byte[] row, RowLayout layout) {
+        RowReader in = new RowReader(row);
+        RowWriter out = new RowWriter();
+        int count = readHead(in);
+        int copied = 0;
+        for (int position = 0; position < count; position++) {
+            int start = in.position();
+            skip(in);
+            if (layout.isUnused(position)) {
+                out.append(row, copied, start - copied);
+                out.write(Value.NULL);
+                copied = in.position();
+            }
+        }
+        out.append(row, copied, row.length - copied);
+        return out.toBytes();
+    }
+
     private static StoredLob readLob(RowReader in) {
         return new StoredLob(in.number(), in.number(), in.number(), in.number());
     }

@@ -34,12 +34,16 @@ public final class RowLayout {
     private final int width;
 
     private final boolean hasDroppedLobs;
+    private final BitSet used = new BitSet();
 
     private RowLayout(int[] positions, byte[][] defaults, int width, boolean hasDroppedLobs) {
         this.positions = positions;
         this.defaults = defaults;
         this.width = width;
         this.hasDroppedLobs = hasDroppedLobs;
+        if (positions != null) {
+            IntStream.of(positions).forEach(used::set);
+        }
     }
 
     /**
@@ -101,8 +105,12 @@ public final class RowLayout {
         return hasDroppedLobs;
     }
 
+    public boolean hasUnusedPositions() {
+        return positions != null && width > positions.length;
+    }
+
     boolean isUnused(int position) {
-        return positions != null && IntStream.of(positions).noneMatch(each -> each == position);
+        return positions != null && !used.get(position);
     }
 
     /** Returns a stored value with the type of its column, if that has become a wider integer since. */

@@ -21,6 +21,11 @@ public record TableParameter(long table, boolean hasLayout, long job) {
                 at < 0 ? 0 : Long.parseLong(text.substring(at + JOB.length())));
     }
 
+    /** Also accepts the parameters of other engines. */
+    public static boolean namesLayout(String text) {
+        return text.contains(LAYOUT);
+    }
+
     public TableParameter withJob(long next) {
         return new TableParameter(table, hasLayout, next);
     }

@@ -226,6 +226,19 @@ public final class Definition {
         return parameter == null ? null : parameter.name;
     }
 
+    /** Returns all parameters of a table's engine. */
+    public List<String> tableParameters() {
+        List<String> parameters = new ArrayList<>();
+        List<Token> tokens = isTable() ? tokens() : List.of();
+        for (int i = 1; i < tokens.size(); i++) {
+            Token token = tokens.get(i);
+            if (token.depth == 0 && token.name != null && tokens.get(i - 1).is(parameters.isEmpty() ? "WITH" : ",")) {
+                parameters.add(token.word);
+            }
+        }
+        return parameters;
+    }
+
     /** Returns this definition with another name in each place of {@code from}. */
     public Definition renamed(Name from, Name to) {
         StringBuilder text = new StringBuilder();

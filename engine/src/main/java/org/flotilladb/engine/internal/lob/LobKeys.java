@@ -8,7 +8,7 @@ import org.flotilladb.engine.keyspace.KeyBytes;
  * of the chunk. Table number 0 contains the metadata for garbage collection. Numbers are encoded as in all other keys:
  * the number of their bytes, then the bytes.
  */
-final class LobKeys {
+public final class LobKeys {
     private static final int LOBS = 'l';
 
     private LobKeys() {}
@@ -51,7 +51,7 @@ final class LobKeys {
     }
 
     /** The common prefix of all chunks of a LOB. */
-    static byte[] lob(long database, long table, long lob) {
+    public static byte[] lob(long database, long table, long lob) {
         return of(database, table).addNumber(lob).toBytes();
     }
 

@@ -174,6 +174,7 @@ public final class CatalogTable extends KeySpaceTable {
     @Override
     public void removeRow(SessionLocal session, Row row) {
         change(session, row);
+        noteRevocations(session, row);
         super.removeRow(session, row);
         if (isSequence(row)) {
             mirror.sequences().ddl().dropped(session, id(row));
@@ -213,6 +214,7 @@ public final class CatalogTable extends KeySpaceTable {
             return;
         }
         change(session, newRow);
+        noteRevocations(session, oldRow);
         if (H2CallContext.altersColumns() && catalog.isView(id(newRow))) {
             // H2 has only compiled the view again. Its new text has the types and values of the mode of this process.
             return;
@@ -259,6 +261,13 @@ public final class CatalogTable extends KeySpaceTable {
             session.getDatabase().getNextModificationDataId();
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
+        }
+    }
+
+    private void noteRevocations(SessionLocal session, Row former) {
+        if (RevokedRights.arePossible(session)) {
+            Definition definition = new Definition(id(former), type(former), sql(former));
+            mirror.state(session).schemaChange().revokes(RevokedRights.of(session.getDatabase(), definition));
         }
     }
 

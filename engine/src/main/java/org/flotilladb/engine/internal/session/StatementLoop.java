@@ -215,6 +215,9 @@ final class StatementLoop<T> {
 
     /** Runs the statement after {@link #describe}. */
     T run() throws SQLException {
+        if (keepsMirror && !onlyPrepares && !description.has(Trait.CONTROLS_TRANSACTION)) {
+            checkRights();
+        }
         while (true) {
             if (description.has(Trait.PREPARES_COMMIT)) {
                 throw SqlErrorConverter.twoPhaseCommit();
@@ -245,6 +248,17 @@ final class StatementLoop<T> {
             } finally {
                 end(attempt);
             }
+        }
+    }
+
+    private void checkRights() throws SQLException {
+        try {
+            state().checkRights(h2());
+        } catch (KeySpaceException e) {
+            if (e.kind() == FailureKind.STALE_SCHEMA) {
+                connection.rollback();
+            }
+            throw SqlErrorConverter.surfaced(SqlErrorConverter.convert(e).getSQLException());
         }
     }
 

@@ -260,8 +260,10 @@ public final class StatementAnalyzer {
             // ALTER TABLE IF EXISTS and others that find nothing to change.
             case NoOperation _ -> set(Trait.AUDITED, text().hasDefinition());
             case TransactionCommand _
-            when !SHUTDOWNS.contains(statement.getType()) ->
+            when !SHUTDOWNS.contains(statement.getType()) -> {
+                traits.add(Trait.CONTROLS_TRANSACTION);
                 set(Trait.PREPARES_COMMIT, statement.getType() == CommandInterface.PREPARE_COMMIT);
+            }
             case TransactionCommand _, DefineCommand _, ExecuteImmediate _, RunScriptCommand _ ->
                 defines(DdlKind.SCRIPT);
             default -> {}

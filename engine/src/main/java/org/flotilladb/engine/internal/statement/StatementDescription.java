@@ -83,6 +83,8 @@ public record StatementDescription(
         WRITES_BY_KEY,
         /** It begins a two-phase commit, which Flotilla rejects. */
         PREPARES_COMMIT,
+        /** One COMMIT, ROLLBACK or other statement that only controls the transaction. */
+        CONTROLS_TRANSACTION,
         /** EXPLAIN ANALYZE. */
         EXPLAINS_EXECUTION,
         /** It is meant as DDL, even if it is invalid or has nothing to do. */

@@ -6,10 +6,12 @@ import java.util.Set;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
+import org.flotilladb.engine.internal.catalog.Revocations;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
+import org.h2.engine.User;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * the thread of the session.
  */
 public final class SchemaCheck {
+    private static final long CHECK_EVERY_NS = 1_000_000_000L;
+
     private final MirrorVersion catalogVersion;
     private long versionAtBegin;
     /** The epoch that was known before the timestamp of the current statement was taken. */
@@ -26,6 +30,11 @@ public final class SchemaCheck {
     private @Nullable Set<Long> changed = Set.of();
     /** The tables that had changed when the transaction came to this mirror from another one, and that it must not use. */
     private Set<Long> changedBeforeMove = Set.of();
+
+    /** The changes since the version of the mirror at the last {@link #checkRights}, whatever the timestamp of the transaction. */
+    private Set<Long> newest = Set.of();
+
+    private long rightsCheckedNs;
 
     /** The tables that a serializable transaction has read. */
     private final Set<StoredTable> read = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -46,6 +55,8 @@ public final class SchemaCheck {
 
         changed = Set.of();
         changedBeforeMove = Set.of();
+        newest = Set.of();
+        rightsCheckedNs = System.nanoTime();
     }
 
     /**
@@ -92,8 +103,33 @@ public final class SchemaCheck {
         changed = Set.of();
     }
 
+    /**
+     * Called before a statement of a transaction that keeps its mirror. Throws if the user has lost a right that is not limited to
+     * one table. A statement with a timestamp of its own learns of revocations anyway when it reads, but one with a snapshot must
+     * ask. An administrator can only lose that status, and asks once a second.
+     */
+    void checkRights(User user, boolean readsSnapshot) {
+        long nowNs = System.nanoTime();
+        if ((readsSnapshot && !user.isAdmin()) || nowNs - rightsCheckedNs > CHECK_EVERY_NS) {
+            Set<Long> changes =
+                    catalogVersion.isNewestNow() ? Set.of() : catalogVersion.changedAfter(catalogVersion.number());
+            if (changes == null) {
+                throw revoked();
+            }
+            newest = changes;
+            rightsCheckedNs = nowNs;
+        }
+        if (Revocations.concern(newest, user, Revocations.ALL_TABLES)) {
+            throw revoked();
+        }
+    }
+
+    private static KeySpaceException revoked() {
+        return new KeySpaceException(FailureKind.STALE_SCHEMA, "rights were revoked after this transaction had begun");
+    }
+
     /** Throws if the statement cannot read a table. */
-    void checkRead(StoredTable table, boolean readsSnapshot) {
+    void checkRead(User user, StoredTable table, boolean readsSnapshot) {
         if (changed == null
                 || (!changed.isEmpty() && changed.contains(table.physicalId()))
                 || (!changedBeforeMove.isEmpty() && changedBeforeMove.contains(table.physicalId()))
@@ -101,6 +137,9 @@ public final class SchemaCheck {
             throw stale(table);
         }
         long id = table.physicalId();
+        if (Revocations.concern(changed, user, id) || Revocations.concern(newest, user, id)) {
+            throw revoked();
+        }
         if (readsSnapshot
                 && versionAtBegin != catalogVersion.number()
                 && (id == 0 || !catalogVersion.isUnchangedSince(id, versionAtBegin))) {

@@ -420,6 +420,13 @@ public abstract class SessionTransaction {
         return schema.isMirrorCurrent(keys());
     }
 
+    /** See {@link SchemaCheck#checkRights}. */
+    public void checkRights(SessionLocal session) {
+        if (catalog == null) {
+            schema.checkRights(session.getUser(), reads == Reads.SNAPSHOT);
+        }
+    }
+
     /** Rolls back the prepared transaction if no table has used it. */
     public void dropPrepared() {
         if (isPrepared()) {
@@ -445,7 +452,7 @@ public abstract class SessionTransaction {
             schema.newestRead();
             newest.read(tx, table.physicalId(), table.prefix());
         }
-        schema.checkRead(table, reads == Reads.SNAPSHOT && catalog == null);
+        schema.checkRead(session.getUser(), table, reads == Reads.SNAPSHOT && catalog == null);
         if (TransactionModes.isolation(session) == TransactionMode.Isolation.SERIALIZABLE) {
             schema.dependOn(table, tx);
         }

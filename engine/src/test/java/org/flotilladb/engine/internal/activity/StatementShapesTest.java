@@ -54,6 +54,14 @@ class StatementShapesTest {
     }
 
     @Test
+    void planHasNoValuesInTheNamesOfComputedColumns() {
+        assertEquals(
+                "SELECT D.\"N || ?\", D.\"?\", D.\"\"\"PIN + ?\"\" * ?\", D.\"my name\"",
+                StatementShapes.ofPlan(
+                        "SELECT D.\"N || 'a\"\"b'\", D.\"4711\", D.\"\"\"PIN + 12\"\" * 3\", D.\"my name\""));
+    }
+
+    @Test
     void noTextShowsItsLiterals() {
         Random random = new Random(1);
         List<String> parts = List.of(

@@ -9,12 +9,13 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * The keys that belong into a backup, at the timestamp of one transaction, in key order and in their {@linkplain PortableKeys portable}
- * form. It omits dropped ranges, and keys that describe running processes. Used by one thread.
+ * form. It omits dropped ranges and columns, and keys that describe running processes. Used by one thread.
  */
 final class DatabaseSnapshot implements KeyCursor {
 
     private final KeyTransaction reader;
     private final BackupKeys keys;
+    private final DroppedColumns dropped;
     private final Iterator<byte[]> prefixes;
     private KeyCursor cursor;
     private byte[] end;
@@ -23,6 +24,7 @@ final class DatabaseSnapshot implements KeyCursor {
     DatabaseSnapshot(KeyTransaction reader, long database) {
         this.reader = reader;
         this.keys = new BackupKeys(database);
+        this.dropped = new DroppedColumns(reader, database);
         this.prefixes = CatalogKeys.all(database).stream()
                 .sorted(Arrays::compareUnsigned)
                 .iterator();
@@ -44,7 +46,9 @@ final class DatabaseSnapshot implements KeyCursor {
                 cursor = Arrays.compareUnsigned(after, end) < 0
                         ? reader.scan(after, end, false, KeyTransaction.BULK)
                         : null;
-            } else if (!keys.describesProcess(cursor.key()) && !keys.isUnrestorableJob(cursor.key(), cursor.value())) {
+            } else if (!keys.describesProcess(cursor.key())
+                    && !keys.isUnrestorableJob(cursor.key(), cursor.value())
+                    && !dropped.isChunk(cursor.key())) {
                 key = keys.portable(cursor.key());
                 return true;
             }
@@ -58,6 +62,6 @@ final class DatabaseSnapshot implements KeyCursor {
 
     @Override
     public byte[] value() {
-        return cursor.value();
+        return dropped.removeFrom(cursor.key(), cursor.value());
     }
 }

@@ -16,6 +16,7 @@ import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -34,7 +35,7 @@ import org.h2.value.TypeInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the changes after an offset, in the order of keys. A scan ends where a DDL statement has changed one of its tables, so
+ * Reads the changes after an offset, in the order of keys. A scan ends where a DDL statement has changed one of its tables or the rights of its user, so
  * one catalog decodes all its rows. Used once, by the thread of its session.
  */
 final class ChangeScan {
@@ -274,17 +275,25 @@ final class ChangeScan {
         CatalogMirror own = CatalogMirror.of(session);
         KnownCatalog known = database.past().knownCatalog();
         if (known.holdsAt(timestamp, own.catalogVersion()::isVersion)) {
-            return tables.in(own);
+            return tables.in(own, true);
         }
         byte[] version =
                 new AutonomousTransactions(view).read(reader -> reader.get(CatalogKeys.catalogVersion(database.id())));
         if (own.catalogVersion().isVersion(version)) {
             known.found(timestamp, version);
-            return tables.in(own);
+            return tables.in(own, true);
         }
         try (PastDatabases.Visit past = database.past().visit(timestamp)) {
-            return tables.in(past.database().mirror(past.accountFor(""), null));
+            return tables.in(past.database().mirror(past.accountFor(""), null), isSameUser(view));
         }
+    }
+
+    private boolean isSameUser(KeySpace view) {
+        byte[] drops = CatalogKeys.userDrops(database.id(), session.getUser().getName());
+        return session.getUser().isAdmin()
+                || new AutonomousTransactions(view)
+                        .read(reader -> StoredNumber.of(reader.get(drops)))
+                        .equals(database.transactions().read(reader -> StoredNumber.of(reader.get(drops))));
     }
 
     private List<WatchedTable> redefined() throws SQLException {

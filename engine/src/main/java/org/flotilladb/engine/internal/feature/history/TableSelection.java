@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.feature.history;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -17,6 +18,8 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.api.ErrorCode;
 import org.h2.engine.DbObject;
 import org.h2.engine.Right;
+import org.h2.engine.RightOwner;
+import org.h2.engine.Role;
 import org.h2.engine.SessionLocal;
 import org.h2.engine.User;
 import org.h2.message.DbException;
@@ -39,6 +42,9 @@ final class TableSelection {
     /** The names that must belong to a table at some moment, and that no moment has had yet. */
     private final Set<String> missing = new LinkedHashSet<>();
 
+    /** The user and the roles that it had in the catalogs so far. Empty for an administrator. */
+    private final Set<String> grantees = new HashSet<>();
+
     /**
      * @param schema null for the current one
      * @param arguments each is a text with names between commas, or an array of them. The tables of an array may have been dropped, which
@@ -59,6 +65,9 @@ final class TableSelection {
             }
         }
         if (!session.getUser().isAdmin()) {
+            grantees.addAll(List.of(
+                    session.getUser().getName(),
+                    session.getDatabase().getPublicRole().getName()));
             // A table that no longer exists has no rights, so the user would not hear of its end.
             missing.addAll(names);
         }
@@ -151,7 +160,7 @@ final class TableSelection {
 
     /** The present tables that the user may read. */
     Stream<KeySpaceTable> readable() {
-        return KeySpaceTable.all(session).stream().filter(this::isVisible);
+        return KeySpaceTable.all(session).stream().filter(this::isReadableNow);
     }
 
     /** Throws if no moment so far has had one of the tables. A mistyped name would otherwise look like a table without changes. */
@@ -162,9 +171,14 @@ final class TableSelection {
         }
     }
 
-    /** Whether a stored row of the catalog may be a part of a {@link WatchedTable}. */
+    /** Whether a stored row of the catalog may be a part of a {@link WatchedTable}, or of the right to read it. */
     boolean isDefinedBy(byte @Nullable [] catalogRow) {
         CatalogRow row = catalogRow == null ? null : new CatalogRow(catalogRow);
+        if (row != null && !grantees.isEmpty() && (row.type() == DbObject.RIGHT || row.type() == DbObject.USER)) {
+            Definition definition = new Definition(0, row.type(), row.sql());
+            Definition.Name grantee = row.type() == DbObject.RIGHT ? definition.nameAfter("TO") : definition.name();
+            return grantee == null || grantees.contains(grantee.name());
+        }
         if (row == null || (row.type() != DbObject.TABLE_OR_VIEW && row.type() != DbObject.CONSTRAINT)) {
             return false;
         }
@@ -173,32 +187,41 @@ final class TableSelection {
         return !definition.isView() && table != null && isNamed(table.schema(), table.name());
     }
 
-    /** The tables in a mirror of the present or of the past. */
-    List<WatchedTable> in(CatalogMirror mirror) {
+    /**
+     * The tables in a mirror of the present or of the past. The user needs the right to each of them now and in that mirror.
+     *
+     * @param isSameUser false if an account with the name of the user was dropped since
+     */
+    List<WatchedTable> in(CatalogMirror mirror, boolean isSameUser) {
         for (UnloadedDefinition unloaded : mirror.catalog().unloaded()) {
             Definition.Name name = unloaded.definition().name();
             if (unloaded.definition().tableParameter() != null && name != null && isNamed(name.schema(), name.name())) {
                 throw unloaded.error();
             }
         }
+        User then = isSameUser ? mirror.database().findUser(session.getUser().getName()) : null;
+        if (then != null && !grantees.isEmpty()) {
+            for (RightOwner owner : mirror.database().getAllUsersAndRoles()) {
+                // H2 gives each user the roles of PUBLIC.
+                if (owner instanceof Role role
+                        && (then.isRoleGranted(role)
+                                || mirror.database().getPublicRole().isRoleGranted(role))) {
+                    grantees.add(role.getName());
+                }
+            }
+        }
         return KeySpaceTable.all(mirror.keeper()).stream()
-                .filter(table -> isNamed(table.getSchema().getName(), table.getName()) && isVisible(table))
+                .filter(table -> isNamed(table.getSchema().getName(), table.getName()) && isReadableNow(table))
+                .filter(table -> grantees.isEmpty() || (then != null && then.hasTableRight(table, Right.SELECT)))
                 .map(WatchedTable::of)
                 .toList();
     }
 
-    /** A former table with the name of a present one may have been secret. Its changes need the right of that time, too. */
-    private boolean isVisible(KeySpaceTable table) {
+    /** Whether the user may read the table that has this name now. */
+    private boolean isReadableNow(KeySpaceTable table) {
         User user = session.getUser();
-        if (user.isAdmin()) {
-            return true;
-        }
         Schema schema = session.getDatabase().findSchema(table.getSchema().getName());
         Table present = schema == null ? null : schema.findTableOrView(null, table.getName());
-        if (!(present instanceof KeySpaceTable same) || !user.hasTableRight(same, Right.SELECT)) {
-            return false;
-        }
-        User former = table.getDatabase().findUser(user.getName());
-        return same.physicalId() == table.physicalId() || (former != null && former.hasTableRight(table, Right.SELECT));
+        return user.isAdmin() || (present instanceof KeySpaceTable && user.hasTableRight(present, Right.SELECT));
     }
 }

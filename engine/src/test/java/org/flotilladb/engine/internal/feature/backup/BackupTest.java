@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
@@ -38,8 +39,10 @@ import org.flotilladb.engine.factory.LobValues;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.feature.backup.file.BackupChain;
+import org.flotilladb.engine.keyspace.KeyCursor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -175,6 +178,28 @@ class BackupTest {
         SqlSession copy = restored();
         check(copy, "SELECT * FROM T", "7,1;8,2");
         check(copy, FINDINGS, "");
+    }
+
+    @Test
+    void backupHasNoValueOfADroppedColumn() throws SQLException {
+        run(session, "CREATE TABLE S(ID INT PRIMARY KEY, PIN VARCHAR UNIQUE, SCAN CLOB, KEPT CLOB, N INT)");
+        run(session, "INSERT INTO S VALUES (1, 'hush', REPEAT('hush', 4000000), REPEAT('kept', 4000000), 5)");
+        run(session, "ALTER TABLE S ADD LATE VARCHAR DEFAULT 'hush'", "INSERT INTO S(ID, SCAN) VALUES (2, 'hush')");
+        backup();
+        run(session, "ALTER TABLE S DROP COLUMN PIN, SCAN, LATE");
+        backup();
+
+        SqlSession copy = restored();
+        check(copy, "SELECT ID, LENGTH(KEPT), N FROM S", "1,16000000,5;2,null,null");
+        check(copy, FINDINGS, "");
+        new AutonomousTransactions(target.cluster.process()).read(reader -> {
+            for (KeyCursor keys = reader.scan(new byte[] {'a'}, new byte[] {'z'}, false, 0); keys.next(); ) {
+                assertFalse(new String(keys.key(), StandardCharsets.ISO_8859_1).contains("hush"));
+                assertFalse(new String(keys.value(), StandardCharsets.ISO_8859_1).contains("hush"));
+            }
+            return 0;
+        });
+        run(copy, "DELETE FROM S");
     }
 
     @Test
