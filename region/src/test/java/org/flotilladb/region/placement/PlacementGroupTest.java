@@ -22,6 +22,7 @@ import org.flotilladb.proto.LocateRequest;
 import org.flotilladb.proto.MoveLeaderRequest;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChangeKind;
+import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
@@ -302,9 +303,21 @@ class PlacementGroupTest {
         long id = ask(request).getJoin().getStoreId();
         assertNotEquals(former, id);
         assertEquals(id, ask(request).getJoin().getStoreId(), "a repeated request returns the same Store");
-        run(3000);
+        run(10_000);
         assertEquals(StoreState.STORE_REMOVED, record(former).getState());
         assertEquals(StoreState.STORE_UP, record(id).getState());
+    }
+
+    @Test
+    void secondStoreGetsACopyWithoutAVote() {
+        long second = joined("second:7411");
+        for (int i = 0; i < 5; i++) {
+            beat(second, "second:7411", 0);
+            run(1000);
+        }
+        assertEquals(
+                List.of(PeerRole.VOTER, PeerRole.LEARNER),
+                first().getPeersList().stream().map(Peer::getRole).toList());
     }
 
     @Test
@@ -499,13 +512,10 @@ class PlacementGroupTest {
         beat(store.storeId(), ADDRESS, 0);
         beat(second, "second:7411", 0);
         Region region = first();
-        // The log must allocate the IDs first.
-        report(region);
-        run(200);
-        assertEquals(List.of(), report(region), "of two replicas the loss of either would stop the Region");
         ask(PlacementRequest.newBuilder()
                 .setSetSettings(SetSettingsRequest.newBuilder()
                         .setSettings(PlacementSettings.newBuilder().setReplicas(2))));
+        // The log must allocate the IDs first.
         report(region);
         run(200);
         List<RegionRequest> instructions = report(region);

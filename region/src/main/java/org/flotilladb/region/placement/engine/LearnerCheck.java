@@ -10,7 +10,7 @@ import org.flotilladb.region.placement.engine.view.RegionView;
 import org.flotilladb.region.placement.engine.view.StoreView;
 
 /**
- * Adds the learners that applications need for local reads, and a standby for each Region with ephemeral voters. Removes all other
+ * Adds the learners that applications need for local reads, and a standby for each Region with ephemeral voters or too few Stores. Removes all other
  * learners that no operator uses. Runs after {@link HandOverCheck} and {@link ReplicaCheck}, which may promote them.
  */
 public final class LearnerCheck implements RegionCheck {
@@ -59,7 +59,7 @@ public final class LearnerCheck implements RegionCheck {
         // A new leader learns from the first heartbeat whether a Store belongs to an application.
         return !store.hasHeartbeat()
                 || demand.keepsLearner(region, store)
-                || (store.isEphemeral() && store == standby(region))
+                || (mayStandBy(store) && store == standby(region))
                 || (cluster.maySucceed(store) && region.voters().stream().anyMatch(this::isLeaving));
     }
 
@@ -80,21 +80,29 @@ public final class LearnerCheck implements RegionCheck {
                 .orElse(null);
     }
 
-    /** An ephemeral Store may get only seconds for its end. That is enough to exchange roles, but not to copy its Regions. */
+    private boolean mayStandBy(StoreView store) {
+        return store.isEphemeral() || cluster.waitsForStores();
+    }
+
+    /**
+     * An ephemeral Store may get only seconds for its end. That is enough to exchange roles, but not to copy its Regions. With two
+     * Stores a Region has one voter, and the standby is the only other copy.
+     */
     private Plan addStandby(RegionView region) {
         boolean isNeeded = region.voters().stream()
                 .map(voter -> cluster.store(voter.getStoreId()))
                 .anyMatch(store -> store != null && store.isEphemeral());
-        if (!isNeeded || standby(region) != null) {
+        if (!(isNeeded || cluster.waitsForStores()) || standby(region) != null) {
             return null;
         }
         List<OperatorStep> steps = cluster.stores().stream()
-                .filter(store -> store.isEphemeral() && !store.isWitness() && cluster.maySucceed(store))
+                .filter(store -> mayStandBy(store) && !store.isWitness() && cluster.maySucceed(store))
                 .filter(store -> region.peerOn(store.id()) == null && mayAdd(region, store))
                 .min(Comparator.comparingInt(store -> operators.outlook().regions(store.id())))
                 .map(moves::addLearner)
                 .orElse(null);
-        return steps == null ? null : new Plan(Kind.STANDBY, "its ephemeral voters may end at any time", steps);
+        String reason = isNeeded ? "its ephemeral voters may end at any time" : "it has only one voter";
+        return steps == null ? null : new Plan(Kind.STANDBY, reason, steps);
     }
 
     private Plan addLearner(RegionView region) {
