@@ -352,7 +352,16 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         return getSetting("CERTS");
     }
 
-    /** Sets whether the node of a {@code node:} URL may listen on any address without encryption and login. */
+    /** Sets the file with the secret of nodes without certificates, in place of that of this account. */
+    public void setSecretFile(String file) {
+        setSetting("SECRET_FILE", file);
+    }
+
+    public String getSecretFile() {
+        return getSetting("SECRET_FILE");
+    }
+
+    /** Sets whether a node may listen on any address without encryption and login, and whether a client trusts any such node. */
     public void setInsecure(boolean insecure) {
         setSetting("INSECURE", Boolean.toString(insecure));
     }

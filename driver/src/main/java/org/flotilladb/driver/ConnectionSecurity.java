@@ -6,7 +6,9 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Locale;
 import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.proto.login.AccountSecret;
 import org.flotilladb.proto.login.LoginCredentials;
+import org.flotilladb.proto.login.LoopbackCredentials;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.tls.CertificateException;
 import org.flotilladb.proto.tls.CertificateFiles;
@@ -36,7 +38,7 @@ final class ConnectionSecurity {
     /** @throws SQLException if a file is missing or invalid */
     static ClientSecurity of(JdbcUrl url) throws SQLException {
         if (!isEncrypted(url)) {
-            return new ClientSecurity(null, null, url.addressMap());
+            return ClientSecurity.withoutTls(onLoopback(url), url.addressMap());
         }
         String directory = url.text(UrlSetting.CERTS);
         String authority = url.text(UrlSetting.CA);
@@ -55,10 +57,22 @@ final class ConnectionSecurity {
             return new ClientSecurity(
                     new TlsCertificates(files(url), url.advertisedHosts()),
                     new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)),
+                    null,
                     url.addressMap());
         } catch (CertificateException e) {
             throw UrlSettings.error(e.getMessage());
         }
+    }
+
+    private static LoopbackCredentials onLoopback(JdbcUrl url) {
+        String password = url.text(UrlSetting.PASSWORD);
+        byte[] hash = DatabaseUsers.passwordHash(user(url), password);
+        return LoopbackCredentials.ofClient(
+                AccountSecret.of(url.text(UrlSetting.SECRET_FILE)),
+                url.name(),
+                user(url),
+                password.isEmpty() ? null : salt -> DatabaseUsers.saltedHash(hash, salt),
+                url.flag(UrlSetting.INSECURE));
     }
 
     private static CertificateFiles files(JdbcUrl url) {
@@ -68,11 +82,11 @@ final class ConnectionSecurity {
                 : CertificateFiles.ofClient(Path.of(directory));
     }
 
-    /** A text that is equal for two encrypted URLs only if the nodes would receive the same credentials from them. */
+    /** A text that is equal for two URLs only if the nodes would receive the same credentials from them. */
     static String credentials(JdbcUrl url) {
         String files;
         try {
-            files = files(url).fingerprint(Instant.now());
+            files = isEncrypted(url) ? files(url).fingerprint(Instant.now()) : "";
         } catch (CertificateException e) {
             // The attempt to connect reports it.
             files = e.getMessage();

@@ -8,6 +8,7 @@ import org.flotilladb.driver.jdbc.DriverVersion;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.InitialAdministrator;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -58,21 +59,30 @@ public final class NewDatabases {
                 && ConnectionSecurity.user(url).isEmpty();
     }
 
-    /** An application with a node needs no login, so its own credentials become those of the administrator. */
-    static void warnOfUnusedPassword(JdbcUrl url, String name, List<String> names) {
+    /** An application with a node needs no login, so its own credentials become those of the administrator. The variable must agree. */
+    static void applyInitialPassword(JdbcUrl url, KeySpace keySpace, String name) throws SQLException {
         String password = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
-        String user = ConnectionSecurity.user(url);
-        boolean createsMain =
-                url.kind() == JdbcUrl.Kind.NODE && name.equals(DatabaseUsers.MAIN) && !names.contains(name);
-        if (createsMain
-                && password != null
-                && !isAnonymousWithCertificates(url)
-                && !(user.equals(DatabaseUsers.INITIAL_ADMIN) && password.equals(url.text(UrlSetting.PASSWORD)))) {
-            LOG.warn(
-                    "{} is ignored: this application creates the database main, so its user '{}' becomes the administrator, with"
-                            + " the password of its connection.",
-                    DatabaseUsers.PASSWORD_VARIABLE,
-                    user);
+        if (url.kind() != JdbcUrl.Kind.NODE || password == null || password.isBlank()) {
+            return;
+        }
+        boolean agrees = ConnectionSecurity.user(url).equals(DatabaseUsers.INITIAL_ADMIN)
+                && password.trim().equals(url.text(UrlSetting.PASSWORD));
+        boolean hasCertificates = !url.text(UrlSetting.CERTS).isEmpty();
+        boolean isMain = name.equals(DatabaseUsers.MAIN);
+        if (hasCertificates && (!isMain || isAnonymousWithCertificates(url))) {
+            // The first login of the administrator applies it.
+            return;
+        }
+        DatabaseUsers main = agrees && !isMain
+                ? InitialAdministrator.create(keySpace, password.trim())
+                : DatabaseUsers.read(keySpace, DatabaseUsers.MAIN, null);
+        if (main.isEmpty() && !agrees) {
+            throw UrlSettings.error(DatabaseUsers.PASSWORD_VARIABLE
+                    + " would have no effect, because the user of this application becomes the administrator: connect as "
+                    + DatabaseUsers.INITIAL_ADMIN + " with that password, or remove the variable.");
+        }
+        if (!hasCertificates && main.hasAdministratorWithoutPassword()) {
+            throw UrlSettings.error(InitialAdministrator.WITHOUT_EFFECT);
         }
     }
 

@@ -180,7 +180,11 @@ final class OpenDatabases {
     /** The login tells whether a user may run SQL in the client. */
     private static Connection connectToOthers(String key, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         String place = url.text(UrlSetting.SQL_AT);
-        if (place.equals("CLIENT") || (place.isEmpty() && !NodeSessions.isOnlyWay(key))) {
+        // Without the secret, the login of a network connection determines the user of its sessions.
+        String ofUser = url.kind() == JdbcUrl.Kind.CLUSTER && !ConnectionSecurity.isEncrypted(url)
+                ? key + ";" + ConnectionSecurity.credentials(url)
+                : key;
+        if (place.equals("CLIENT") || (place.isEmpty() && !NodeSessions.isOnlyWay(ofUser))) {
             try {
                 return connect(key, url, loginTimeoutSeconds, () -> {});
             } catch (KeysRefusedException e) {
@@ -189,7 +193,7 @@ final class OpenDatabases {
                 }
             }
         }
-        return NodeSessions.connect(key, url, loginTimeoutSeconds);
+        return NodeSessions.connect(ofUser, url, loginTimeoutSeconds);
     }
 
     private static Connection connectToNode(String key, JdbcUrl url) throws SQLException {
@@ -214,7 +218,11 @@ final class OpenDatabases {
     private static String key(JdbcUrl url) {
         String map = url.text(UrlSetting.ADDRESS_MAP);
         String key = map.isEmpty() ? url.plain() : url.plain() + ";" + map;
-        return ConnectionSecurity.isEncrypted(url) ? key + ";" + ConnectionSecurity.credentials(url) : key;
+        if (ConnectionSecurity.isEncrypted(url)) {
+            return key + ";" + ConnectionSecurity.credentials(url);
+        }
+        String secret = url.kind() == JdbcUrl.Kind.CLUSTER ? url.text(UrlSetting.SECRET_FILE) : "";
+        return secret.isEmpty() ? key : key + ";" + secret;
     }
 
     /** @param onClose runs after the connection was closed */
@@ -515,7 +523,6 @@ final class OpenDatabases {
         if (url.kind() == JdbcUrl.Kind.NODE) {
             OpenNodes.checkDefaultName(url, names);
         }
-        NewDatabases.warnOfUnusedPassword(url, name, names);
         open.source = DatabaseRestores.source(url.settings());
         if (keySpace.isOfThisProcess() && !names.isEmpty()) {
             StoredBackups.reopen(keySpace);
@@ -523,6 +530,7 @@ final class OpenDatabases {
         String openingWarning = open.source != null
                 ? DatabaseRestores.start(url, open.source, keySpace, name)
                 : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
+        NewDatabases.applyInitialPassword(url, keySpace, name);
         open.database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
         if (ConnectionSecurity.isEncrypted(url)) {
             NewDatabases.createMainIfMissing(

@@ -80,7 +80,7 @@ public enum UrlSetting {
             "",
             "For nodes behind [forwarded ports](deployment.md#forwarded-ports): pairs `advertised:port=reachable:port`, separated by commas"),
     SERVE_SESSIONS(
-            Scope.NODE, Type.FLAG, "FALSE", "The node runs [sessions](sessions.md) for clients in other processes"),
+            Scope.NODE, Type.FLAG, "FALSE", "The node runs [sessions](sessions.md) for all clients in other processes"),
     CERTS(
             Scope.SECURITY,
             Type.TEXT,
@@ -92,11 +92,16 @@ public enum UrlSetting {
             Type.TEXT,
             "",
             "File `ca.crt` of the cluster, for clients that have no certificate and log in with USER and PASSWORD"),
+    SECRET_FILE(
+            Scope.SECURITY,
+            Type.TEXT,
+            "",
+            "File with the [secret](security.md#one-machine) of nodes without certificates, in place of that of this account"),
     INSECURE(
-            Scope.NODE,
+            Scope.SECURITY,
             Type.FLAG,
             "FALSE",
-            "Let the node listen on any address without encryption and login. Only for closed test networks"),
+            "Let the node listen on any address without encryption and login, and let a client trust any such node. Only for closed test networks"),
     MAX_TRANSACTION_BYTES(
             Scope.CLIENT,
             Type.NUMBER,

@@ -7,7 +7,7 @@ public interface AccessRights {
     /** Everything. */
     AccessRights ALL = request -> null;
 
-    /** Returns why a request is not permitted, or null if it is. */
+    /** Returns why a request, a message or the handshake of a node is not permitted, or null if it is. */
     String rejectionReason(Envelope request);
 
     /** Whether the other side has lost rights since its login. Its rejected requests then tell it to log in again. */

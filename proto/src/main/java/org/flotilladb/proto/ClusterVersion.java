@@ -12,6 +12,9 @@ public final class ClusterVersion {
      */
     public static final int OLDEST = 10;
 
+    /** All nodes prove the secret of their account on loopback addresses, so they can demand it. */
+    public static final int LOOPBACK_LOGIN = 11;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 11;
 

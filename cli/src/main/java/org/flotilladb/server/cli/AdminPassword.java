@@ -17,17 +17,17 @@ final class AdminPassword {
 
     /**
      * @param file the file with the password, or null
-     * @param isNew whether the node has no data yet, so that the cluster may be new
+     * @param mayAsk whether the cluster may be new, and needs a password
      * @return null if there is none
      */
-    static String find(Path file, boolean isNew) {
+    static String find(Path file, boolean mayAsk) {
         if (file != null) {
             return read(file);
         }
         String given = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
         Console console = System.console();
-        if (given != null || console == null || !isNew) {
-            return given;
+        if (given != null || console == null || !mayAsk) {
+            return given == null || given.isBlank() ? null : given;
         }
         char[] typed = console.readPassword(
                 "Password for the administrator %s of a new cluster (empty: use the client certificate): ",

@@ -26,7 +26,6 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.server.node.session.SessionLimits;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -224,7 +223,7 @@ final class ServerCommand implements Callable<Integer> {
             names = "--certs",
             paramLabel = "DIR",
             description = "Directory with ca.crt, node.crt and node.key, made by `flotilla certs`. Connections are then"
-                    + " encrypted, and clients must log in.")
+                    + " encrypted, and all clients must log in.")
     private Path certificates;
 
     @Option(
@@ -356,15 +355,8 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     private NodeSecurity security() {
-        if (certificates == null && adminPasswordFile != null) {
-            throw new UsageException("--admin-password-file needs --certs: without certificates there is no login");
-        }
-        if (certificates == null && System.getenv(DatabaseUsers.PASSWORD_VARIABLE) != null) {
-            LoggerFactory.getLogger(ServerCommand.class)
-                    .warn("{} is ignored: without --certs the node has no login", DatabaseUsers.PASSWORD_VARIABLE);
-        }
-        boolean isNew = join.isEmpty() && !Files.exists(data);
-        String password = certificates == null ? null : AdminPassword.find(adminPasswordFile, isNew);
+        boolean mayAsk = certificates != null && join.isEmpty() && !Files.exists(data);
+        String password = AdminPassword.find(adminPasswordFile, mayAsk);
         try {
             return NodeSecurity.of(certificates, insecure, password);
         } catch (NodeStartException e) {

@@ -9,8 +9,9 @@ public final class KeysRefusedException extends SQLException {
 
     public KeysRefusedException() {
         super(
-                "Only administrators of a database may read its keys, which SQL in the client needs: leave SQL_AT=CLIENT out,"
-                        + " or log in as an administrator.",
+                "This client may not read keys, which SQL in the client and this command need: leave SQL_AT=CLIENT out. Or log in"
+                        + " as an administrator if the nodes have certificates, and otherwise use their account of the"
+                        + " operating system or their FLOTILLA_SECRET_FILE.",
                 "42501",
                 90040);
     }

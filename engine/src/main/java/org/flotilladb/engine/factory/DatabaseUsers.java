@@ -24,7 +24,7 @@ public final class DatabaseUsers {
     /** The database whose administrators administer the cluster. */
     public static final String MAIN = DatabaseDirectory.MAIN;
 
-    /** The user that creates {@link #MAIN} in a cluster with certificates. */
+    /** The user that creates {@link #MAIN} in a cluster with certificates or an initial password. */
     public static final String INITIAL_ADMIN = "SA";
 
     /** The environment variable with the first password of {@link #INITIAL_ADMIN}. */
@@ -60,6 +60,20 @@ public final class DatabaseUsers {
         /** @param passwordHash see {@link #passwordHash} */
         public boolean hasPassword(byte[] passwordHash) {
             return stored.hasPassword(passwordHash) && !stored.isWithoutPassword();
+        }
+
+        /** Whether the user has no password, or an empty one. */
+        public boolean isWithoutPassword() {
+            return stored.isWithoutPassword();
+        }
+
+        public byte[] salt() {
+            return stored.salt().clone();
+        }
+
+        /** See {@link #saltedHash(byte[], byte[])}. */
+        public byte[] storedHash() {
+            return stored.hash().clone();
         }
 
         /** Returns the SCRAM verifier of the current password as text; null if none is stored. */
@@ -108,6 +122,11 @@ public final class DatabaseUsers {
         return SHA256.getKeyPasswordHash(user, password.toCharArray());
     }
 
+    /** What the catalog stores of a {@link #passwordHash}. */
+    public static byte[] saltedHash(byte[] passwordHash, byte[] salt) {
+        return SHA256.getHashWithSalt(passwordHash, salt);
+    }
+
     /**
      * Reads the users of a database.
      *
@@ -148,6 +167,11 @@ public final class DatabaseUsers {
         return !isEmpty()
                 && users.byName().values().stream()
                         .noneMatch(user -> user.isAdmin() && !user.name().isEmpty());
+    }
+
+    /** Whether a client without a password can become an administrator. */
+    public boolean hasAdministratorWithoutPassword() {
+        return users.byName().values().stream().anyMatch(user -> user.isAdmin() && user.isWithoutPassword());
     }
 
     /** Returns the user, or null. The accounts of administrators of the cluster have their credentials in {@link #MAIN} only. */

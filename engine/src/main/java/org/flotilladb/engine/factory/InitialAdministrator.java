@@ -8,8 +8,13 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.h2.StoredUser;
 import org.flotilladb.engine.keyspace.KeySpace;
 
-/** Makes sure that {@link DatabaseUsers#INITIAL_ADMIN} can log in to a cluster with certificates, whoever has connected first. Stateless. */
+/** Makes sure that {@link DatabaseUsers#INITIAL_ADMIN} can log in to a cluster, whoever has connected first. Stateless. */
 public final class InitialAdministrator {
+    /** The error for an initial password beside {@link DatabaseUsers#hasAdministratorWithoutPassword}. */
+    public static final String WITHOUT_EFFECT = "The initial password (" + DatabaseUsers.PASSWORD_VARIABLE
+            + ") would have no effect, because the database main has an administrator without a password: start without it,"
+            + " and run ALTER USER ... SET PASSWORD.";
+
     private InitialAdministrator() {}
 
     /** Opens a session with the credentials of an administrator. */
@@ -30,6 +35,21 @@ public final class InitialAdministrator {
                 }
             }
         }
+    }
+
+    /** Creates main with the administrator, unless it has users. Returns the users that it has then. */
+    public static DatabaseUsers create(KeySpace keySpace, String password) throws SQLException {
+        DatabaseUsers users = DatabaseUsers.read(keySpace, DatabaseUsers.MAIN, null);
+        DatabaseUsers.User admin = users.find(DatabaseUsers.INITIAL_ADMIN);
+        if (users.isEmpty()) {
+            try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
+                main.connect(DatabaseUsers.INITIAL_ADMIN, password.toCharArray(), Map.of())
+                        .close();
+            }
+        } else if (admin != null && admin.awaitsPassword()) {
+            setPassword(keySpace, password);
+        }
+        return DatabaseUsers.read(keySpace, DatabaseUsers.MAIN, users);
     }
 
     /** Gives the administrator the password that a node was started with, if it {@link DatabaseUsers.User#awaitsPassword}. */

@@ -52,7 +52,7 @@ public final class LoginCredentials {
     }
 
     /** Starts the login of one connection. */
-    public Dialog begin() {
+    public ClientLogin begin() {
         return new Dialog();
     }
 
@@ -69,15 +69,12 @@ public final class LoginCredentials {
         return last.password;
     }
 
-    /** The login of one connection. Used by the event loop of the connection. */
-    public final class Dialog {
+    private final class Dialog implements ClientLogin {
         private final ScramClient scram = new ScramClient(user, nonce());
         /** Whether the node has no SCRAM message to prove itself with, because the last step was a ticket or a hash. */
         private boolean needsNoSignature;
 
-        private Dialog() {}
-
-        /** Returns the first step. */
+        @Override
         public Login first() {
             Login.Builder step = Login.newBuilder().setDatabase(database).setUser(user);
             if (password != null) {
@@ -87,7 +84,7 @@ public final class LoginCredentials {
             return step.setForStatus(isForStatus).build();
         }
 
-        /** Returns the answer to a step of the node; null if the node has sent a step that is not valid. */
+        @Override
         public Login next(Login step) {
             if (password == null || (step.getWantsPasswordHash() && passwordHash.length == 0)) {
                 return null;
@@ -105,7 +102,7 @@ public final class LoginCredentials {
             return proof == null ? null : Login.newBuilder().setScram(proof).build();
         }
 
-        /** Whether the last step of the node shows that it knows the user. A certificate proves this by itself. */
+        @Override
         public boolean accepts(Login last) {
             boolean accepts =
                     last.getComplete() && (password == null || needsNoSignature || scram.isAuthentic(last.getScram()));

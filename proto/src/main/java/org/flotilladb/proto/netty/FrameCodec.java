@@ -2,6 +2,7 @@ package org.flotilladb.proto.netty;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -14,11 +15,13 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.nio.ByteOrder;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.UnknownFields;
+import org.flotilladb.proto.login.Endpoints;
 
 /**
  * Encodes and decodes frames. A frame has four bytes with the length of the rest (big-endian), eight bytes with the request id (0 for
@@ -52,6 +55,16 @@ final class FrameCodec {
         pipeline.addLast(new FlushConsolidationHandler(FLUSH_AFTER, true));
         pipeline.addLast(new Decoder());
         pipeline.addLast(new Encoder());
+    }
+
+    /** Adds the handler of a {@link FrameSeal}, which gets each written frame as one buffer. */
+    static void seal(ChannelPipeline pipeline, ChannelOutboundHandlerAdapter handler) {
+        pipeline.get(Decoder.class).sealBytes = FrameSeal.TAG_BYTES;
+        pipeline.addBefore(pipeline.context(Encoder.class).name(), null, handler);
+    }
+
+    static Endpoints endpoints(Channel channel) {
+        return new Endpoints((InetSocketAddress) channel.localAddress(), (InetSocketAddress) channel.remoteAddress());
     }
 
     /** Accepts frames of the full size, after the handshake. */
@@ -113,9 +126,10 @@ final class FrameCodec {
     /** Splits the stream into frames. Rejects a length above the limit before it buffers the frame. */
     private static final class Decoder extends LengthFieldBasedFrameDecoder {
         private int limitBytes = MAX_HANDSHAKE_BYTES;
+        private int sealBytes;
 
         Decoder() {
-            super(MAX_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES);
+            super(MAX_BYTES + FrameSeal.TAG_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES);
         }
 
         /** The frames that arrive together enter the loop of a Store together. */
@@ -130,7 +144,7 @@ final class FrameCodec {
         @Override
         protected long getUnadjustedFrameLength(ByteBuf buffer, int offset, int length, ByteOrder order) {
             long bytes = super.getUnadjustedFrameLength(buffer, offset, length, order);
-            if (bytes > limitBytes) {
+            if (bytes > limitBytes + sealBytes) {
                 throw new TooLongFrameException("a frame of " + bytes + " bytes is above the limit of " + limitBytes);
             }
             return bytes;

@@ -209,6 +209,7 @@ public final class NettyServer implements AutoCloseable {
         private volatile Handshake remote;
 
         private boolean changesLoop;
+        private boolean isRejected;
 
         private AccessRights rights = AccessRights.ALL;
 
@@ -257,7 +258,7 @@ public final class NettyServer implements AutoCloseable {
                 shakeHands(context, frame.envelope());
             } else if (frame.id() != 0) {
                 request(context, frame, UnknownRequests.rejection(frame.envelope(), buffer.nioBuffer()), sizeBytes);
-            } else if (isNode(remote)) {
+            } else if (isNode(remote) && rights.rejectionReason(frame.envelope()) == null) {
                 handler.onMessage(remote, frame.envelope());
             } else {
                 throw new ProtocolException("a client sends a message that only nodes send");
@@ -408,14 +409,30 @@ public final class NettyServer implements AutoCloseable {
             if (!first.hasHandshake()) {
                 throw new ProtocolException("the first frame is no handshake");
             }
-            if (changesLoop) {
+            if (changesLoop || isRejected) {
                 throw new ProtocolException("it does not wait for the answer to its handshake");
             }
             Handshake handshake = first.getHandshake();
+            if (!login.isRequired()) {
+                if (admits(context, handshake)) {
+                    welcome(context, handshake, policy.own().toBuilder());
+                }
+            } else if (login.hasBegun() || !isCheckedBeforeLogin(handshake) || admits(context, handshake)) {
+                login.next(context, handshake, outcome -> continueLogin(context, outcome));
+            }
+        }
+
+        /** The policy believes what a node says of itself, and may stop this node for it. Without TLS, a relay may have changed the handshake. */
+        private boolean isCheckedBeforeLogin(Handshake handshake) {
+            return HandshakePolicy.otherRelease(handshake) != null || (login.isEncrypted() && !isNode(handshake));
+        }
+
+        /** Rejects the other side unless the policy accepts it. */
+        private boolean admits(ChannelHandlerContext context, Handshake handshake) {
             // Read before the decision. A node may learn its cluster at any moment, and a client of this cluster would
             // take a rejection with the new id as final.
             Handshake own = policy.own();
-            String refused = login.hasBegun() ? null : policy.rejectionReason(handshake);
+            String refused = policy.rejectionReason(handshake);
             if (refused != null) {
                 // Each reason is logged once, because the other side may repeat its attempts.
                 if (logged.size() < MAX_LOGGED && logged.add(refused)) {
@@ -427,11 +444,8 @@ public final class NettyServer implements AutoCloseable {
                 Handshake.Builder rejection = own.toBuilder().setRefused(refused);
                 policy.addConsequences(handshake, rejection);
                 reject(context, rejection);
-            } else if (login.isRequired()) {
-                login.next(context, handshake, outcome -> continueLogin(context, outcome));
-            } else {
-                welcome(context, handshake, policy.own().toBuilder());
             }
+            return refused == null;
         }
 
         private void continueLogin(ChannelHandlerContext context, ConnectionAuthenticator.Outcome outcome) {
@@ -444,10 +458,21 @@ public final class NettyServer implements AutoCloseable {
             } else if (outcome.rights() == null) {
                 // The other side is still unknown, so it learns nothing about the cluster.
                 send(context, HandshakePolicy.ofThisRelease().setLogin(outcome.reply()));
-            } else {
+                if (outcome.sealKey() != null) {
+                    FrameSeal.add(context, outcome.sealKey(), true);
+                }
+            } else if (isNode(login.remote()) && !admitsNodes(outcome.rights())) {
+                continueLogin(context, ConnectionAuthenticator.Outcome.rejected("a user cannot log in as a node"));
+            } else if (admits(context, login.remote())) {
                 rights = outcome.rights();
                 welcome(context, login.remote(), policy.own().toBuilder().setLogin(outcome.reply()));
             }
+        }
+
+        private boolean admitsNodes(AccessRights granted) {
+            return granted.rejectionReason(
+                            Envelope.newBuilder().setHandshake(login.remote()).build())
+                    == null;
         }
 
         private static ChannelFuture send(ChannelHandlerContext context, Handshake.Builder handshake) {
@@ -455,7 +480,8 @@ public final class NettyServer implements AutoCloseable {
                     new Frame(0, Envelope.newBuilder().setHandshake(handshake).build()));
         }
 
-        private static void reject(ChannelHandlerContext context, Handshake.Builder handshake) {
+        private void reject(ChannelHandlerContext context, Handshake.Builder handshake) {
+            isRejected = true;
             send(context, handshake).addListener(ChannelFutureListener.CLOSE);
         }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.login.LoginCredentials;
+import org.flotilladb.proto.login.ClientLogin;
 
 /**
  * Sends messages and requests over TCP. It opens one connection to each address on first use, and reopens it after a pause when it
@@ -138,16 +138,20 @@ public final class NettyTransport implements MessageTransport {
         return security.addressMap().getOrDefault(address, address);
     }
 
+    boolean isEncrypted() {
+        return security.certificates() != null;
+    }
+
     /** Encrypts a new connection, if this transport has certificates. */
     void encrypt(Channel channel, String host, int port) {
-        if (security.certificates() != null) {
+        if (isEncrypted()) {
             channel.pipeline().addLast(security.certificates().client(channel.alloc(), host, port));
         }
     }
 
     /** Starts the login of a connection; null if connections need none. */
-    LoginCredentials.Dialog beginLogin() {
-        return security.beginLogin();
+    ClientLogin beginLogin(Channel channel) {
+        return security.beginLogin(FrameCodec.endpoints(channel));
     }
 
     /** Why a node no longer accepts the login of this transport, or null. */

@@ -1,5 +1,6 @@
 package org.flotilladb.proto.netty;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import java.io.IOException;
@@ -9,7 +10,7 @@ import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.MessageTransport.Failure;
-import org.flotilladb.proto.login.LoginCredentials;
+import org.flotilladb.proto.login.ClientLogin;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
 import org.flotilladb.proto.tls.TlsFailure;
 import org.slf4j.Logger;
@@ -25,13 +26,16 @@ final class ResponseReader extends FrameCodec.FrameReader {
     private final NodeConnection connection;
     private final String address;
     /** Null if the connection needs no login. */
-    private final LoginCredentials.Dialog login;
+    private ClientLogin login;
 
     private boolean welcome;
     /** Whether the handshake stays valid, see {@link HandshakePolicy#isFinal}. */
     private boolean isFinal;
 
     private boolean ended;
+    /** Frames that have arrived with the one that ends the connection are still read. */
+    private boolean isClosing;
+
     private boolean hasReceivedFrame;
     private boolean isSilent;
     private Failure why = new Failure(Failure.Kind.NOT_SENT, "the connection was closed");
@@ -41,11 +45,11 @@ final class ResponseReader extends FrameCodec.FrameReader {
         this.policy = transport.policy();
         this.connection = connection;
         this.address = address;
-        this.login = transport.beginLogin();
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
+        login = transport.beginLogin(context.channel());
         Handshake.Builder own = policy.own().toBuilder();
         send(context, login == null ? own : own.setLogin(login.first()));
         // The kernel accepts connections for a stopped process (SIGSTOP), but its handshake never arrives.
@@ -70,6 +74,9 @@ final class ResponseReader extends FrameCodec.FrameReader {
     void read(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
         Frame frame = FrameCodec.read(buffer);
         if (!welcome) {
+            if (isClosing) {
+                return;
+            }
             hasReceivedFrame = true;
             if (!frame.envelope().hasHandshake()) {
                 throw new ProtocolException("its first frame is no handshake");
@@ -89,6 +96,10 @@ final class ResponseReader extends FrameCodec.FrameReader {
 
     private void shakeHands(ChannelHandlerContext context, Handshake remote) throws ProtocolException {
         if (login != null && remote.hasLogin() && !continueLogin(context, remote)) {
+            return;
+        }
+        if (login != null && !login.trustsNode(!remote.getRefused().isEmpty())) {
+            distrust(context, remote);
             return;
         }
         Failure otherCluster = policy.checkCluster(address, remote);
@@ -124,24 +135,44 @@ final class ResponseReader extends FrameCodec.FrameReader {
         }
     }
 
+    /** The policy must not see such a handshake, because a rejection can stop a node and empty its directory. */
+    private void distrust(ChannelHandlerContext context, Handshake remote) {
+        if (!remote.getRefused().isEmpty()) {
+            refuse(context, "The node at " + address + " rejects this one: " + remote.getRefused() + ".");
+            return;
+        }
+        close(
+                context,
+                new Failure(
+                        Failure.Kind.NOT_AUTHENTICATED,
+                        "the program at " + address + " asks for no login, and may belong to another account: if it is"
+                                + " a node of an earlier release or with --insecure, upgrade it, or add ;INSECURE=TRUE to the URL"));
+    }
+
     /** Answers a step of the node. Returns whether the login is complete. */
     private boolean continueLogin(ChannelHandlerContext context, Handshake remote) throws ProtocolException {
         Login step = remote.getLogin();
         if (step.getRejected()) {
             Failure.Kind kind = step.getUnavailable() ? Failure.Kind.LOGIN_UNAVAILABLE : Failure.Kind.NOT_AUTHENTICATED;
-            close(context, new Failure(kind, remote.getRefused()));
+            close(context, new Failure(kind, login.explain(remote.getRefused())));
             return false;
         }
-        if (step.getComplete()) {
-            if (!login.accepts(step)) {
-                close(
-                        context,
-                        new Failure(
-                                Failure.Kind.NOT_AUTHENTICATED,
-                                "the node at " + address + " does not know the password, although it has accepted it"));
-                return false;
-            }
+        if (step.getComplete() && login.accepts(step)) {
             return true;
+        }
+        ByteString sealKey = step.getProven() ? login.verify(step) : null;
+        if (sealKey != null) {
+            FrameSeal.add(context, sealKey, false);
+            send(context, policy.own().toBuilder());
+            return false;
+        }
+        if (step.getComplete() || step.getProven()) {
+            close(
+                    context,
+                    new Failure(
+                            Failure.Kind.NOT_AUTHENTICATED,
+                            "the node at " + address + " does not know the password, although it has accepted it"));
+            return false;
         }
         Login next = login.next(step);
         if (next == null) {
@@ -157,6 +188,7 @@ final class ResponseReader extends FrameCodec.FrameReader {
 
     private void close(ChannelHandlerContext context, Failure reason) {
         why = reason;
+        isClosing = true;
         context.close();
     }
 
@@ -193,7 +225,7 @@ final class ResponseReader extends FrameCodec.FrameReader {
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         LOG.debug("The connection to {} fails: {}", address, cause.getMessage());
         isSilent |= cause instanceof SilenceDetector.SilentConnectionException;
-        String tls = login == null ? null : TlsFailure.reason(cause);
+        String tls = transport.isEncrypted() ? TlsFailure.reason(cause) : null;
         close(
                 context,
                 tls == null

@@ -3,7 +3,6 @@ package org.flotilladb.proto.netty;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.security.cert.X509Certificate;
 import java.util.function.Consumer;
@@ -19,8 +18,10 @@ final class ServerLogin {
     private final TlsCertificates certificates;
     private final LoginLimit limit;
     private ConnectionAuthenticator.Dialog dialog;
-    /** The first handshake, which identifies the other side. */
+    /** The handshake that identifies the other side: the first one, or its repetition. */
     private Handshake remote;
+
+    private boolean expectsRepetition;
 
     private boolean checking;
     /** The address that the limit counts for this connection, until its login or its end; or null. */
@@ -58,6 +59,10 @@ final class ServerLogin {
         return remote != null;
     }
 
+    boolean isEncrypted() {
+        return certificates != null;
+    }
+
     Handshake remote() {
         return remote;
     }
@@ -72,16 +77,21 @@ final class ServerLogin {
             throw new ProtocolException("it does not wait for the answer to its login");
         }
         if (remote == null) {
-            remote = step;
-            InetSocketAddress from = (InetSocketAddress) context.channel().remoteAddress();
             dialog = authenticator.begin(
-                    step, certificates == null ? null : certificateName(context), from.getAddress());
+                    step,
+                    certificates == null ? null : certificateName(context),
+                    FrameCodec.endpoints(context.channel()));
+        }
+        if (remote == null || expectsRepetition) {
+            remote = step;
         }
         checking = true;
         dialog.next(
                 step.getLogin(),
                 outcome -> context.executor().execute(() -> {
-                    checking = false;
+                    // After the last outcome, no further step may reach the dialog.
+                    checking = outcome.rejectionReason() != null || outcome.rights() != null;
+                    expectsRepetition = outcome.sealKey() != null;
                     if (context.channel().isActive()) {
                         answer.accept(outcome);
                     }

@@ -9,6 +9,6 @@ import org.flotilladb.proto.tls.TlsCertificates;
  * @param authenticator null: the server requires no login
  */
 public record ServerSecurity(TlsCertificates certificates, ConnectionAuthenticator authenticator) {
-    /** For clusters on one machine, and closed test networks. */
+    /** For closed test networks. */
     public static final ServerSecurity NONE = new ServerSecurity(null, null);
 }

@@ -28,6 +28,7 @@ import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.ResponseHandler;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.NodeStatusResponse;
+import org.flotilladb.proto.login.Endpoints;
 import org.flotilladb.proto.login.LoginCredentials;
 import org.flotilladb.proto.login.ScramServer;
 import org.flotilladb.proto.login.ScramVerifier;
@@ -111,6 +112,7 @@ class TlsConnectionTest {
             ClientSecurity mapped = new ClientSecurity(
                     direct.certificates(),
                     direct.credentials(),
+                    null,
                     Map.of("db1.invalid" + port, "127.0.0.1" + port, "db2.invalid" + port, "127.0.0.1" + port));
             assertEquals("accepted", request(server, "db1.invalid", mapped));
             assertContains("for another host", request(server, "db2.invalid", mapped));
@@ -295,7 +297,7 @@ class TlsConnectionTest {
         private static final ScramVerifier VERIFIER = ScramVerifier.of("correct", new byte[16]);
 
         @Override
-        public Dialog begin(Handshake remote, String certificateName, InetAddress address) {
+        public Dialog begin(Handshake remote, String certificateName, Endpoints endpoints) {
             return new Dialog() {
                 private ScramServer scram;
 

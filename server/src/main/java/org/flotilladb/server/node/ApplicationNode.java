@@ -76,15 +76,19 @@ final class ApplicationNode implements EmbeddedNode {
                 .withHttp(config.text(UrlSetting.HTTP))
                 .withConsole(config.flag(UrlSetting.CONSOLE))
                 .withSessions(
-                        config.flag(UrlSetting.SERVE_SESSIONS) ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
+                        config.flag(UrlSetting.SERVE_SESSIONS)
+                                ? SessionLimits.DEFAULT
+                                : SessionLimits.FOR_OTHER_ACCOUNTS)
                 .withLostReplaced(config.flag(UrlSetting.REPLACE_LOST))
                 .withRole(config.flag(UrlSetting.WITNESS) ? StoreRole.WITNESS : StoreRole.APPLICATION)
                 .withLabels(NodeLabels.parse(config.text(UrlSetting.LABEL)))
                 .withJoinTimeoutMs(config.number(UrlSetting.START_TIMEOUT_MS))
                 .withSecurity(NodeSecurity.of(
-                        certificates.isEmpty() ? null : Path.of(certificates),
-                        config.flag(UrlSetting.INSECURE),
-                        System.getenv(DatabaseUsers.PASSWORD_VARIABLE)));
+                                certificates.isEmpty() ? null : Path.of(certificates),
+                                config.flag(UrlSetting.INSECURE),
+                                // Without certificates, the first connection applies the variable.
+                                certificates.isEmpty() && !config.flag(UrlSetting.INSECURE) ? null : initialPassword())
+                        .withSecretFile(config.text(UrlSetting.SECRET_FILE)));
         NodeLimits limits = NodeLimits.ofApplication(
                 config.number(UrlSetting.MAX_MEMORY_BYTES),
                 config.number(UrlSetting.ROW_CACHE_BYTES),
@@ -99,6 +103,11 @@ final class ApplicationNode implements EmbeddedNode {
             node.close();
             throw e;
         }
+    }
+
+    private static String initialPassword() {
+        String password = System.getenv(DatabaseUsers.PASSWORD_VARIABLE);
+        return password == null || password.isBlank() ? null : password;
     }
 
     /** @throws SQLException with a message for the user */

@@ -1,7 +1,6 @@
 package org.flotilladb.server.node;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.MessageHandler;
+import org.flotilladb.proto.login.Endpoints;
 import org.flotilladb.proto.login.ScramServer;
 import org.flotilladb.proto.login.ScramVerifier;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
@@ -97,8 +97,7 @@ final class GuestPorts implements ConnectionAuthenticator, AutoCloseable {
     }
 
     @Override
-    public Dialog begin(Handshake remote, String certificateName, InetAddress address) {
-
+    public Dialog begin(Handshake remote, String certificateName, Endpoints endpoints) {
         AtomicReference<ScramServer> exchange = new AtomicReference<>();
         return (step, answer) -> answer.accept(
                 guests.areWelcome() ? next(exchange, step) : Outcome.unavailable("the database is not open"));

@@ -22,6 +22,7 @@ import org.flotilladb.server.node.join.NodeStartException;
 final class NodeConsole implements AutoCloseable {
     private final InetSocketAddress socket;
     private final boolean isEncrypted;
+    private final String secretFile;
 
     /** Null if the node has none. */
     private final TlsCertificates certificates;
@@ -38,6 +39,7 @@ final class NodeConsole implements AutoCloseable {
         }
         socket = ListenAddress.socket("--http", options.http());
         certificates = security.certificates();
+        secretFile = security.secretFile();
         isEncrypted = !socket.getAddress().isLoopbackAddress();
         if (isEncrypted && certificates == null) {
             throw new NodeStartException("Other machines can reach --http " + options.http()
@@ -82,6 +84,8 @@ final class NodeConsole implements AutoCloseable {
                 throw new SQLException("Log in with a user of the database.", "28000");
             }
             login.setProperty("CA", certificates.files().authority().toString());
+        } else if (!secretFile.isEmpty()) {
+            login.setProperty("SECRET_FILE", secretFile);
         }
         return DatabaseAccess.connect(url.formatted(database.isEmpty() ? "main" : database), login);
     }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterApplicant;
@@ -12,7 +13,6 @@ import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
-import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
 import org.flotilladb.proto.netty.NettyThreads;
@@ -76,9 +76,8 @@ final class NodeLobby implements AutoCloseable {
      * Binds the address of this node, and returns it. Of several addresses on this machine, the first free one is taken.
      *
      * @param given the addresses that the user has given; they may be empty
-     * @param authenticator accepts other nodes
      */
-    ListenAddress open(ListenAddress given, ConnectionAuthenticator authenticator) {
+    ListenAddress open(ListenAddress given) {
         List<ListenAddress> possible = given.complete(settings.sockets());
         while (possible.isEmpty()) {
             pause("an address of " + settings + ", where the name server must also list nodes that are not ready");
@@ -90,7 +89,11 @@ final class NodeLobby implements AutoCloseable {
             security.check(own.listen(), socket.getAddress(), own.advertise());
             try {
                 server = NettyServer.bind(
-                        threads, socket, new Greetings(), security.server(authenticator), new Requests());
+                        threads,
+                        socket,
+                        new Greetings(),
+                        security.server(null, CompletableFuture.completedFuture(null)),
+                        new Requests());
                 return own;
             } catch (IOException e) {
                 errors.add(own.listen() + " (" + e.getMessage() + ")");

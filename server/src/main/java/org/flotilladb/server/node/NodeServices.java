@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.metrics.MetricSource;
@@ -31,6 +32,7 @@ import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.AuditLog;
 import org.flotilladb.server.node.access.ClientAuthenticator;
+import org.flotilladb.server.node.access.FirstAdministrator;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.access.UserRights;
 import org.flotilladb.server.node.backup.NodeBackups;
@@ -75,8 +77,10 @@ final class NodeServices {
     private final RemovalMonitor removal;
     private final NodeKeySpace forChecks;
 
-    /** Null if the node requires no login. */
     private final ClientAuthenticator authenticator;
+
+    /** Completes when clients may create the database main. */
+    private final CompletableFuture<?> mayCreate;
 
     /** @param node has its Store and its connections, but no services yet */
     NodeServices(ServerNode node, Consumer<String> fatal, Consumer<String> notice) {
@@ -105,7 +109,8 @@ final class NodeServices {
         onlyCopy = parts.keep(new OnlyCopyMonitor(
                         scheduler, options.timing().majorityCheckMs(), store, message -> LOG.warn("{}", message))
                 .start());
-        authenticator = security.isEncrypted() ? authenticator() : null;
+        ThreadScheduler logins = parts.scheduler("flotilla-login", 1);
+        authenticator = authenticator(logins);
         long timeoutMs = ClientSettings.of(peers).operationTimeoutMs();
         // A witness has no rows, so it would be the slowest place for a session.
         sessions = parts.keep(new SessionHost(
@@ -119,6 +124,11 @@ final class NodeServices {
         backups = parts.keep(new NodeBackups(
                 store, node.transport, forBackups, forChecks, options.backupPlaces(), options.javaAllowed()));
         options.restores().forEach(backups::expectRestore);
+        CompletableFuture<?> administrator = security.usesSecret() && security.initialPassword() != null
+                ? new FirstAdministrator(forBackups, store.gate(), security.initialPassword(), fatal).createOn(logins)
+                : null;
+        mayCreate =
+                administrator != null && node.startedEmpty ? administrator : CompletableFuture.completedFuture(null);
         removal = parts.keep(new RemovalMonitor(scheduler, store, notice, fatal));
         parts.keep(
                 new SecurityMonitor(scheduler, new SystemClock(), security::warning, message -> LOG.warn("{}", message))
@@ -134,11 +144,11 @@ final class NodeServices {
 
     /** Opens the port, starts the Store, and reports to the probes. */
     void start(NettyThreads threads, InetSocketAddress address, NodeProbes probes) throws IOException {
-        parts.keep(
-                NettyServer.bind(threads, address, policy, security.server(authenticator), new Requests(true, null)));
+        parts.keep(NettyServer.bind(
+                threads, address, policy, security.server(authenticator, mayCreate), new Requests(true, null)));
         store.start();
         probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
-        MetricSource metrics = new MetricSource(node.options().advertise(), this::status, values -> {
+        MetricSource metrics = new MetricSource(node.options().advertise(), () -> status(null), values -> {
             values.put("disk_available_bytes", storage.disk.usableBytes());
             values.put("disk_capacity_bytes", storage.disk.capacityBytes());
             MetricSource.surveyCluster(forChecks.get(), values);
@@ -166,13 +176,13 @@ final class NodeServices {
     }
 
     /** Checks logins with the catalog, which this node reads like any client. */
-    private ClientAuthenticator authenticator() {
+    private ClientAuthenticator authenticator(ThreadScheduler thread) {
         return new ClientAuthenticator(
                         keySpace(NodeKeySpace.LOGIN_TIMEOUT_MS),
                         store::catalogEpoch,
                         security.initialPassword(),
                         new SystemClock(),
-                        parts.scheduler("flotilla-login", 1))
+                        thread)
                 .exempting(security.relayedLogins());
     }
 
@@ -199,8 +209,12 @@ final class NodeServices {
         return all;
     }
 
-    /** Builds the status without requests to other nodes, because it is needed most when they do not respond. */
-    private NodeStatusResponse status() {
+    /**
+     * Builds the status without requests to other nodes, because it is needed most when they do not respond.
+     *
+     * @param user null unless a user has logged in
+     */
+    private NodeStatusResponse status(UserRights user) {
         NodeStatusResponse.Builder status = ProcessStatus.of(store).toBuilder();
         security.expiresAt()
                 .ifPresent(end -> status.putCounters(
@@ -212,10 +226,10 @@ final class NodeServices {
                 .setClusterId(storage.directory.clusterId())
                 .setWaitsFor(founding.waitsFor())
                 .setOnlyCopy(onlyCopy.warning())
-                .setSecurityWarning(
-                        (security.warning(Instant.now()) + " " + (authenticator == null ? "" : authenticator.warning()))
-                                .strip())
-                .setServesSessions(sessions.serves())
+                .setSecurityWarning((security.warning(Instant.now()) + " "
+                                + (security.isEncrypted() ? authenticator.warning() : ""))
+                        .strip())
+                .setServesSessions(sessions.serves(user))
                 .setSessions(sessions.sessionCount())
                 .setSessionRequests(sessions.requestCount())
                 .build();
@@ -269,7 +283,7 @@ final class NodeServices {
                         request.getStatusRequest().getOnlyPresence()
                                 ? request
                                 : Envelope.newBuilder()
-                                        .setStatusResponse(status())
+                                        .setStatusResponse(status(user))
                                         .build());
             } else if (request.hasSessionRequest()) {
                 ownSessions.receive(request.getSessionRequest(), responder);

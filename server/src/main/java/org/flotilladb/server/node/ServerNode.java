@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.base.threads.Waits;
 import org.flotilladb.engine.factory.TestedH2;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
@@ -21,9 +22,9 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.access.NodeSecurity;
-import org.flotilladb.server.node.access.NodesOnlyAuthenticator;
 import org.flotilladb.server.node.backup.NodeBackups;
 import org.flotilladb.server.node.http.HttpPort;
 import org.flotilladb.server.node.join.ListenAddress;
@@ -50,6 +51,7 @@ public final class ServerNode implements AutoCloseable {
     final NettyTransport transport;
     final Store store;
     final NodeProbes probes;
+    final boolean startedEmpty;
 
     private final DataDirectory directory;
     private final NodeMembership membership;
@@ -62,6 +64,9 @@ public final class ServerNode implements AutoCloseable {
     private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
     private final boolean exposed;
+
+    /** Whether the Store has begun in a cluster whose nodes may know no login on loopback. */
+    private volatile boolean beganUpgrading;
 
     /**
      * Starts the node. The data directory determines the Store, whatever the lists of nodes contain.
@@ -86,7 +91,7 @@ public final class ServerNode implements AutoCloseable {
 
     private ServerNode(NodeOptions wanted, NodeLimits limits, Consumer<String> fatal, Consumer<String> notice) {
         PeersList.check(wanted.peers());
-        security = wanted.security().withClusterNames(wanted.discovery().names());
+        security = wanted.security().forStart(wanted.discovery().names(), this::isUpgrading);
         if (!wanted.discovery().isOn()) {
             NodeMembership.address(wanted);
         }
@@ -111,13 +116,15 @@ public final class ServerNode implements AutoCloseable {
             membership = new NodeMembership(options, directory, threads, security, lobby, notice);
             exposed = security.isExposed(membership.address().getAddress());
             membership.clearIfRemoved();
-            if (directory.storeId() == 0 && (console != null || !options.http().isEmpty())) {
+            startedEmpty = directory.storeId() == 0;
+            if (startedEmpty && (console != null || !options.http().isEmpty())) {
                 probes.startsEmpty();
             }
 
             storage = new NodeStorage(directory, options.acceptLostLog(), limits, parts);
 
             position = membership.enter(storage.data, storage.scheduler);
+            KnownCluster known = ClusterRecord.read(storage.data);
             policy = new NodeHandshake(
                     directory,
                     position.nodeId(),
@@ -129,6 +136,7 @@ public final class ServerNode implements AutoCloseable {
             store = storage.openStore(
                     settings.withSplits(options.splits()), threads, transport, this::clusterKnown, fatal);
             policy.serves(store);
+            beganUpgrading = known != null && known.getClusterVersion() < ClusterVersion.LOOPBACK_LOGIN;
             services = new NodeServices(this, fatal, notice);
             if (lobby != null) {
                 lobby.close();
@@ -136,7 +144,7 @@ public final class ServerNode implements AutoCloseable {
             services.start(threads, membership.address(), probes);
             if (console != null) {
                 // Kept again, so that its connections close while the node still serves them.
-                parts.keep(console).nodeStarted(options.advertise(), services.sessions.serves());
+                parts.keep(console).nodeStarted(options.advertise(), services.sessions.serves(null));
             }
             parts.started(error -> {
                 store.taskFailed(error);
@@ -152,6 +160,10 @@ public final class ServerNode implements AutoCloseable {
                 close();
             }
         }
+    }
+
+    private boolean isUpgrading() {
+        return beganUpgrading && store.clusterVersion() < ClusterVersion.LOOPBACK_LOGIN;
     }
 
     private void serveHttp(String address, NodeConsole console, Consumer<String> notice) {
@@ -170,9 +182,7 @@ public final class ServerNode implements AutoCloseable {
 
     private NodeOptions withOwnAddress(NodeOptions wanted, NodeLobby lobby) {
         probes.startWaitsFor(lobby::waitsFor);
-        ListenAddress own = lobby.open(
-                new ListenAddress(wanted.listen(), wanted.advertise()),
-                security.isEncrypted() ? new NodesOnlyAuthenticator() : null);
+        ListenAddress own = lobby.open(new ListenAddress(wanted.listen(), wanted.advertise()));
         return wanted.withListen(own.listen()).withAdvertise(own.advertise());
     }
 

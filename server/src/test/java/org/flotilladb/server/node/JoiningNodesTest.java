@@ -47,10 +47,10 @@ import org.flotilladb.proto.SetSettingsRequest;
 import org.flotilladb.proto.SetStoreStateRequest;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
-import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
+import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -433,7 +433,8 @@ class JoiningNodesTest {
             throws Exception {
         CompletableFuture<Envelope> answer = new CompletableFuture<>();
         try (NettyThreads threads = new NettyThreads("asking", 1);
-                NettyTransport transport = new NettyTransport(threads, policy, ClientSecurity.NONE, () -> {})) {
+                NettyTransport transport = new NettyTransport(
+                        threads, policy, NodeSecurity.of(null, false, null).client(), () -> {})) {
             transport.request(address, request, 5000, new ResponseHandler() {
                 @Override
                 public void onResponse(Envelope response) {

@@ -33,12 +33,12 @@ import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.ResponseHandler;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.RaftBatch;
-import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.StoreCounter;
+import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -284,7 +284,8 @@ class ServerNodeTest {
         awaitRegistered(at, 1, address);
         try (NettyThreads threads = new NettyThreads("stranger", 1)) {
             Stranger client = new Stranger(HandshakePolicy.CLIENT.own());
-            try (NettyTransport transport = new NettyTransport(threads, client, ClientSecurity.NONE, () -> {})) {
+            try (NettyTransport transport = new NettyTransport(
+                    threads, client, NodeSecurity.of(null, false, null).client(), () -> {})) {
                 transport.send(at, heartbeat(8));
                 client.met.get(60, TimeUnit.SECONDS);
             }
@@ -292,7 +293,8 @@ class ServerNodeTest {
                     .setStoreId(7)
                     .setClusterId(client.met.join().getClusterId())
                     .build());
-            try (NettyTransport transport = new NettyTransport(threads, seven, ClientSecurity.NONE, () -> {})) {
+            try (NettyTransport transport = new NettyTransport(
+                    threads, seven, NodeSecurity.of(null, false, null).client(), () -> {})) {
                 long sent = 0;
                 // Messages have no response, and messages before the connection exists may be lost.
                 while (node.store.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) == 0) {
@@ -312,8 +314,11 @@ class ServerNodeTest {
     private static String responseTo(String address, Handshake own) throws Exception {
         CompletableFuture<String> answer = new CompletableFuture<>();
         try (NettyThreads threads = new NettyThreads("stranger", 1);
-                NettyTransport transport =
-                        new NettyTransport(threads, new Stranger(own), ClientSecurity.NONE, () -> {})) {
+                NettyTransport transport = new NettyTransport(
+                        threads,
+                        new Stranger(own),
+                        NodeSecurity.of(null, false, null).client(),
+                        () -> {})) {
             transport.request(
                     address,
                     Envelope.newBuilder()

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
@@ -21,6 +20,7 @@ import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
+import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -201,7 +201,11 @@ class IdleFigures {
 
         Client(ClusterProcesses cluster) {
             NettyThreads threads = new NettyThreads("idle-figures", 1);
-            transport = new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, threads::close);
+            transport = new NettyTransport(
+                    threads,
+                    HandshakePolicy.CLIENT,
+                    NodeSecurity.of(null, false, null).client(),
+                    threads::close);
             List<String> addresses = new ArrayList<>();
             for (int i = 0; i < NODES; i++) {
                 addresses.add(cluster.address(i));

@@ -35,7 +35,7 @@ class InterruptedLargeCommitTest {
     @Test
     void killedClientLeavesAllRowsOrNone() throws Exception {
         assumeTrue(OS.LINUX.isCurrentOs(), "the proxy finds the process of a connection only on Linux");
-        try (ClusterProcesses cluster = ClusterProcesses.startLinked(folder, 1);
+        try (ClusterProcesses cluster = ClusterProcesses.startWatched(folder, 1);
                 Connection observer = DriverManager.getConnection(cluster.url("main"));
                 Statement sql = observer.createStatement()) {
             sql.execute("CREATE TABLE t (id INT PRIMARY KEY, n INT, v VARCHAR)");

@@ -63,7 +63,7 @@ class KilledClientsTest {
             points.add(new Point(message, true, life, points.size()));
         }
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
-        try (ClusterProcesses started = ClusterProcesses.startLinked(folder, 3)) {
+        try (ClusterProcesses started = ClusterProcesses.startWatched(folder, 3)) {
             cluster = started;
             try (Connection connection = DriverManager.getConnection(cluster.url("main"))) {
                 ScenarioRows.create(connection, points.size());

@@ -23,10 +23,10 @@ import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.proto.SessionRequest;
-import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
+import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.session.SessionLimits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -235,7 +235,7 @@ class SessionsAtNodesTest {
     @Test
     @Tag("heavy")
     void statementEndsAtLimitOfTemporaryFiles() throws SQLException {
-        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), limits.answerTimeoutMs(), 1 << 20));
+        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), limits.answerTimeoutMs(), 1 << 20, false));
         Connection session = connect("NODE");
         assertFails("53400", "1 MB", session, "SELECT x, REPEAT('x', 200) || x FROM SYSTEM_RANGE(1, 100000000)");
         assertEquals("1", value(session, "SELECT 1"));
@@ -243,9 +243,10 @@ class SessionsAtNodesTest {
 
     @Test
     void nodeDropsSessionThatDoesNotTakeItsResult() throws SQLException {
-        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), 50, limits.temporaryBytes()));
+        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), 50, limits.temporaryBytes(), false));
         Connection counter = connect("CLIENT");
-        try (ClusterNetwork client = ClusterNetwork.open(ClientSecurity.NONE)) {
+        try (ClusterNetwork client =
+                ClusterNetwork.open(NodeSecurity.of(null, false, null).client())) {
             RawSession slow = RawSession.open(client, addresses.get(0), 1);
             assertTrue(slow.query("SELECT REPEAT('x', 100) FROM SYSTEM_RANGE(1, 5000)")
                     .join()

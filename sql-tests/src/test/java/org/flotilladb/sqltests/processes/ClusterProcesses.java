@@ -97,6 +97,12 @@ public final class ClusterProcesses implements AutoCloseable {
         return start(new ClusterProcesses(directory, count, List.of(), JavaProcess.USUAL_OPTIONS, true), count);
     }
 
+    /** Like {@link #startLinked}, for {@link #killAt}. Nodes with a login would encrypt what passes the proxy. */
+    public static ClusterProcesses startWatched(Path directory, int count) throws IOException {
+        return start(
+                new ClusterProcesses(directory, count, List.of("--insecure"), JavaProcess.USUAL_OPTIONS, true), count);
+    }
+
     /** Like {@link #startLinked}, with two nodes that have rows and a witness. */
     public static ClusterProcesses startWithWitness(Path directory) throws IOException {
         ClusterProcesses cluster = new ClusterProcesses(directory, 3, List.of(), JavaProcess.USUAL_OPTIONS, true);
@@ -238,7 +244,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /**
-     * Kills a client at a message to any node of a cluster with a proxy, after {@link KillPoint} is armed. Must be
+     * Kills a client at a message to any node of a {@linkplain #startWatched watched} cluster, after {@link KillPoint} is armed. Must be
      * called before the client connects.
      *
      * @param afterwards whether the node still receives the message

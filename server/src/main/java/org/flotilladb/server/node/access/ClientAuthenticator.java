@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
@@ -23,6 +24,9 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
+import org.flotilladb.proto.LoginKey;
+import org.flotilladb.proto.login.BoundScram;
+import org.flotilladb.proto.login.Endpoints;
 import org.flotilladb.proto.login.ScramServer;
 import org.flotilladb.proto.login.ScramVerifier;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
@@ -92,7 +96,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     }
 
     @Override
-    public Dialog begin(Handshake remote, String certificateName, InetAddress address) {
+    public Dialog begin(Handshake remote, String certificateName, Endpoints endpoints) {
         boolean isNode = remote.getNodeId() != 0 || remote.getStoreId() != 0;
         if (CertificateName.NODE.equals(certificateName)) {
             return (step, answer) -> answer.accept(
@@ -102,7 +106,12 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             return (step, answer) -> answer.accept(Outcome.rejected("a node needs a certificate with the common name "
                     + CertificateName.NODE + (certificateName == null ? "" : ", it has " + certificateName)));
         }
-        return new UserLogin(certificateName, address);
+        return new UserLogin(certificateName, endpoints.other().getAddress());
+    }
+
+    /** Starts the login of a user without TLS. Its last outcome has the signature of the node. */
+    Dialog begin(BoundScram bound, InetAddress address) {
+        return new LoopbackLogin(bound, address);
     }
 
     /** What the operator must know about the rights of users; or an empty text. Any thread. */
@@ -133,12 +142,12 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     }
 
     /** The login of one client. One step at a time. */
-    private final class UserLogin implements Dialog {
+    private class UserLogin implements Dialog {
         private final String certificateName;
         private final InetAddress address;
-        private Login first;
+        Login first;
         private String database;
-        private String user;
+        String user;
         private boolean isRelayed;
         /** The accounts with the name of the user that the password has not failed for. The client proves it for the first one. */
         private final Deque<Account> accounts = new ArrayDeque<>();
@@ -227,7 +236,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             return null;
         }
 
-        private Outcome begin() {
+        Outcome begin() {
             boolean byCertificate = first.getScram().isEmpty();
             if (byCertificate && certificateName == null) {
                 return failed("log in with a user and a password, or with a client certificate of this cluster");
@@ -278,7 +287,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
                             Login.newBuilder().setScram(scram.firstMessage()).build());
         }
 
-        private Outcome prove(Login step) {
+        Outcome prove(Login step) {
             Account account = accounts.poll();
             String signature = scram == null ? checkHash(account, step) : scram.finish(step.getScram());
             if (signature == null || account == null) {
@@ -302,7 +311,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             return "";
         }
 
-        private List<Account> findAccounts() {
+        List<Account> findAccounts() {
             epoch = catalogEpoch.getAsLong();
             return users.find(database, user);
         }
@@ -316,11 +325,11 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             return stored == null ? null : ScramVerifier.parse(stored);
         }
 
-        private ByteString ticket(Account account) {
+        ByteString ticket(Account account) {
             return secret.ticket(account.grant().scope().number(), user, account.drops());
         }
 
-        private Outcome failed(String reason) {
+        Outcome failed(String reason) {
             accounts.clear();
             if (!isRelayed) {
                 throttle.failed(address, user);
@@ -329,17 +338,76 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
             return Outcome.rejected(reason);
         }
 
-        private Outcome succeeded(Account account, String proof, Login.Builder last) {
+        Outcome succeeded(Account account, String proof, Login.Builder last) {
             throttle.succeeded(address, user);
             AuditLog.loginAccepted(user, database, address, proof);
             UserIdentity identity =
-                    new UserIdentity(database, user, first.getScram().isEmpty());
+                    new UserIdentity(database, user, first.getScram().isEmpty(), this instanceof LoopbackLogin);
             return Outcome.accepted(
                     last.setComplete(true)
-                            .setSqlAtNode(account.grant().level() == Level.SESSIONS)
+                            .setSqlAtNode(
+                                    identity.isOnLoopback() || account.grant().level() == Level.SESSIONS)
                             .build(),
                     new UserRights(
                             identity, account.grant(), epoch, catalogEpoch, clock, () -> readAgain(identity, account)));
+        }
+    }
+
+    /** Without TLS, the client cannot know the node before its proof. So it proves its ticket or its password, and sends neither. */
+    private final class LoopbackLogin extends UserLogin {
+        private static final int H2_SALT_BYTES = 8;
+
+        private final BoundScram bound;
+        private final Deque<Attempt> attempts = new ArrayDeque<>();
+
+        /** @param account null for an unknown user, who receives the same steps as a known one */
+        private record Attempt(Account account, LoginKey key) {}
+
+        LoopbackLogin(BoundScram bound, InetAddress address) {
+            super(null, address);
+            this.bound = bound;
+        }
+
+        @Override
+        Outcome begin() {
+            List<Account> found = findAccounts().stream()
+                    .filter(account -> account.user() != null && !account.user().isWithoutPassword())
+                    .toList();
+            for (LoginKey key : first.getHasTicket()
+                    ? List.of(LoginKey.KEY_TICKET, LoginKey.KEY_PASSWORD)
+                    : List.of(LoginKey.KEY_PASSWORD)) {
+                found.forEach(account -> attempts.add(new Attempt(account, key)));
+                if (found.isEmpty()) {
+                    attempts.add(new Attempt(null, key));
+                }
+            }
+            return ask(attempts.element());
+        }
+
+        private Outcome ask(Attempt attempt) {
+            Account account = attempt.account;
+            byte[] salt = account == null
+                    ? Arrays.copyOf(secret.salt(user), H2_SALT_BYTES)
+                    : account.user().salt();
+            byte[] unknown = secret.unknown(user).storedKey();
+            byte[] key = attempt.key == LoginKey.KEY_PASSWORD
+                    ? BoundScram.passwordKey(
+                            account == null ? unknown : account.user().storedHash(), salt)
+                    : account == null ? unknown : ticket(account).toByteArray();
+            return Outcome.next(bound.challenge(attempt.key, key, salt));
+        }
+
+        @Override
+        Outcome prove(Login step) {
+            Attempt attempt = attempts.remove();
+            String signature = bound.finish(step);
+            if (signature == null || attempt.account == null) {
+                return attempts.isEmpty() ? failed(WRONG) : ask(attempts.element());
+            }
+            return succeeded(
+                    attempt.account,
+                    attempt.key == LoginKey.KEY_TICKET ? "ticket" : "password",
+                    Login.newBuilder().setScram(signature).setTicket(ticket(attempt.account)));
         }
     }
 }

@@ -4,9 +4,14 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.proto.login.AccountSecret;
+import org.flotilladb.proto.login.LoopbackCredentials;
 import org.flotilladb.proto.netty.ClientSecurity;
-import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.ServerSecurity;
 import org.flotilladb.proto.tls.CertificateException;
 import org.flotilladb.proto.tls.CertificateFiles;
@@ -15,16 +20,27 @@ import org.flotilladb.server.node.join.NodeStartException;
 
 /**
  * How a node protects its connections. With certificates it encrypts them and requires a login. Without, it listens on loopback addresses only,
- * unless the operator has declared the network to be closed. Safe for use by many threads.
+ * and requires the secret of its account or a password, unless the operator has declared the network to be closed. Safe for use by many threads.
  */
 public final class NodeSecurity {
     private final TlsCertificates certificates;
     private final boolean insecure;
     private final String initialPassword;
     private final RelayedLogins relayedLogins;
+    private final AccountSecret secret;
+
+    /** Whether the cluster may still have nodes that know no login on loopback. */
+    private final BooleanSupplier isUpgrading;
 
     private NodeSecurity(
-            TlsCertificates certificates, boolean insecure, String initialPassword, RelayedLogins relayedLogins) {
+            TlsCertificates certificates,
+            boolean insecure,
+            String initialPassword,
+            RelayedLogins relayedLogins,
+            AccountSecret secret,
+            BooleanSupplier isUpgrading) {
+        this.secret = secret;
+        this.isUpgrading = isUpgrading;
         this.relayedLogins = relayedLogins;
         this.certificates = certificates;
         this.insecure = insecure;
@@ -41,27 +57,59 @@ public final class NodeSecurity {
         if (directory != null && insecure) {
             throw new NodeStartException("--certs and --insecure exclude each other: use only one of them.");
         }
+        if (insecure && initialPassword != null) {
+            throw new NodeStartException("--insecure turns the login off, so the initial password ("
+                    + DatabaseUsers.PASSWORD_VARIABLE + ") would protect nothing: use only one of them.");
+        }
         try {
             return new NodeSecurity(
                     directory == null ? null : new TlsCertificates(CertificateFiles.ofNode(directory)),
                     insecure,
                     initialPassword,
-                    new RelayedLogins());
+                    new RelayedLogins(),
+                    AccountSecret.of(""),
+                    () -> false);
         } catch (CertificateException e) {
             throw new NodeStartException(e.getMessage());
         }
     }
 
+    /** @param file see {@link AccountSecret#of} */
+    public NodeSecurity withSecretFile(String file) {
+        return new NodeSecurity(
+                certificates, insecure, initialPassword, relayedLogins, AccountSecret.of(file), isUpgrading);
+    }
+
     /**
-     * Returns a protection that takes a certificate for one of these names for that of a node, at any address.
+     * Returns the protection for one start of a node.
      *
-     * @param addresses the names by which the nodes find each other, each as {@code host} or {@code host:port}
+     * @param clusterNames the names by which the nodes find each other, each as {@code host} or {@code host:port}. A certificate for one of
+     *     them counts as that of a node, at any address
+     * @param upgrades whether the cluster may still have nodes that know no login on loopback; must not block
+     * @throws NodeStartException if the secret cannot be used
      */
-    public NodeSecurity withClusterNames(List<String> addresses) {
-        return certificates == null || addresses.isEmpty()
-                ? this
-                : new NodeSecurity(
-                        new TlsCertificates(certificates.files(), addresses), insecure, initialPassword, relayedLogins);
+    public NodeSecurity forStart(List<String> clusterNames, BooleanSupplier upgrades) {
+        try {
+            if (usesSecret()) {
+                secret.readOrCreate();
+            }
+        } catch (AccountSecret.UnusableException e) {
+            throw new NodeStartException("The node cannot protect its port, because " + e.getMessage() + ".");
+        }
+        TlsCertificates named = certificates == null || clusterNames.isEmpty()
+                ? certificates
+                : new TlsCertificates(certificates.files(), clusterNames);
+        return new NodeSecurity(named, insecure, initialPassword, relayedLogins, secret, upgrades);
+    }
+
+    /** Empty for that of the account. */
+    public String secretFile() {
+        return secret.namedFile();
+    }
+
+    /** Whether the node has the login of loopback addresses. */
+    public boolean usesSecret() {
+        return certificates == null && !insecure;
     }
 
     /** Checks whether the node may listen on an address. */
@@ -89,14 +137,27 @@ public final class NodeSecurity {
         return certificates != null;
     }
 
-    /** How the node connects to other nodes. Its certificate identifies it. */
+    /** How the node connects to other nodes. Its certificate or its secret identifies it. */
     public ClientSecurity client() {
-        return certificates == null ? ClientSecurity.NONE : new ClientSecurity(certificates, null);
+        return certificates == null
+                ? ClientSecurity.withoutTls(
+                        LoopbackCredentials.ofNode(secret, insecure ? () -> true : isUpgrading), Map.of())
+                : new ClientSecurity(certificates, null);
     }
 
-    /** How the node accepts connections. */
-    public ServerSecurity server(ConnectionAuthenticator authenticator) {
-        return certificates == null ? ServerSecurity.NONE : new ServerSecurity(certificates, authenticator);
+    /**
+     * How the node accepts connections.
+     *
+     * @param users null while the node has no Store, and cannot check the login of a user
+     * @param mayCreate completes when clients on loopback may create the database main
+     */
+    public ServerSecurity server(ClientAuthenticator users, CompletableFuture<?> mayCreate) {
+        if (certificates != null) {
+            return new ServerSecurity(certificates, users == null ? new NodesOnlyAuthenticator() : users);
+        }
+        return insecure
+                ? ServerSecurity.NONE
+                : new ServerSecurity(null, new LoopbackAuthenticator(secret, isUpgrading, users, mayCreate));
     }
 
     /** Null without certificates. */
@@ -118,6 +179,9 @@ public final class NodeSecurity {
         if (insecure) {
             return "This node uses neither encryption nor a login (--insecure): every program that reaches it can read and"
                     + " change all data.";
+        }
+        if (usesSecret() && isUpgrading.getAsBoolean()) {
+            return "Until all nodes run this release, other accounts of this machine need no login.";
         }
         String expiry = certificates == null ? null : certificates.warning(now);
         return expiry == null ? "" : expiry;

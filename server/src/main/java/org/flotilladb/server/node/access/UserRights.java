@@ -31,8 +31,12 @@ public final class UserRights implements AccessRights {
         static final Grant NONE = new Grant(Level.NOTHING, KeyScope.ALL);
     }
 
-    /** The user of the connection. */
-    public record UserIdentity(String database, String user, boolean byCertificate) {}
+    /**
+     * The user of the connection.
+     *
+     * @param isOnLoopback whether another account of the machine has logged in without TLS. It gets only sessions, at any level
+     */
+    public record UserIdentity(String database, String user, boolean byCertificate, boolean isOnLoopback) {}
 
     private final UserIdentity identity;
     private final Level atLogin;
@@ -121,6 +125,9 @@ public final class UserRights implements AccessRights {
         if (request.hasSessionRequest()) {
             // The other node would see the rights of this one.
             return request.hasForward() ? "a session cannot run through another node" : null;
+        }
+        if (identity.isOnLoopback) {
+            return request.hasStatusRequest() ? null : "Only the account of the node may send this request.";
         }
         if (level == Level.SESSIONS) {
             return request.hasStatusRequest()

@@ -40,6 +40,7 @@ final class HostedDatabases implements AutoCloseable {
         private int users;
 
         private long unusedSinceNs;
+        private volatile boolean hasUsers;
 
         /** Written under the lock of this object. */
         private volatile @Nullable SqlDatabase database;
@@ -69,7 +70,7 @@ final class HostedDatabases implements AutoCloseable {
                 temporaryBytes, "--max-temporary-bytes of the node, if its disk has twice that room");
     }
 
-    /** @param rights null if the connection needs no login, or is that of a node */
+    /** @param rights null unless a user has logged in */
     Admitted admit(OpenSession request, @Nullable UserRights rights) throws SQLException {
         RegionKeySpace all = (RegionKeySpace) cluster.get();
         all.client().memory().limit(SessionLimits.HEAP_BYTES / 8, SessionLimits.HEAP_BYTES / 6);
@@ -113,6 +114,17 @@ final class HostedDatabases implements AutoCloseable {
                     }
                 }
                 database = hosted.database;
+            }
+            // A port for other programs has the secret of the node, and must not make one of them the first
+            // administrator.
+            if (mustExist && isNew && rights == null && !hosted.hasUsers) {
+                hosted.hasUsers = !DatabaseUsers.read(keySpace, name, null).isEmpty();
+                if (!hosted.hasUsers) {
+                    throw new SQLException(
+                            "The database " + name + " has no user yet: create it with a connection without IFEXISTS.",
+                            "3D000",
+                            90146);
+                }
             }
             boolean allowsJava = ClusterSettings.allowsJava(all);
             MovableSession session = isNew

@@ -75,7 +75,7 @@ public final class SessionHost implements AutoCloseable {
         this.address = address;
         this.nodes = nodes;
         this.databases = new HostedDatabases(cluster, limits.usableTemporaryBytes());
-        if (serves()) {
+        if (limits.maxSessions() > 0) {
             Workers.loop("flotilla-session-limits", this::keepLimits);
         }
     }
@@ -86,8 +86,10 @@ public final class SessionHost implements AutoCloseable {
         threads.onError(listener);
     }
 
-    public boolean serves() {
-        return limits.maxSessions() > 0 && !isLeaving;
+    /** @param rights see {@link #connect} */
+    public boolean serves(@Nullable UserRights rights) {
+        boolean isOtherAccount = rights != null && rights.identity().isOnLoopback();
+        return limits.maxSessions() > 0 && !isLeaving && (isOtherAccount || !limits.isOnlyForOtherAccounts());
     }
 
     public int sessionCount() {
@@ -98,7 +100,7 @@ public final class SessionHost implements AutoCloseable {
         return requests.sum();
     }
 
-    /** @param rights null if the connection needs no login, or is that of a node */
+    /** @param rights null unless a user has logged in */
     public ClientSessions connect(@Nullable UserRights rights) {
         return new ClientSessions(rights);
     }
@@ -137,7 +139,7 @@ public final class SessionHost implements AutoCloseable {
         }
 
         private void open(SessionRequest request, Responder responder) {
-            if (!serves() || !isOpen) {
+            if (!serves(rights) || !isOpen) {
                 gone(responder, isLeaving ? leaving() : "the node at " + address + " runs no sessions");
             } else if (abandoned >= MAX_ABANDONED) {
                 gone(

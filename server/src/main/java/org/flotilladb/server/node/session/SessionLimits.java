@@ -9,8 +9,14 @@ import java.io.File;
  * @param idleTransactionMs after this time without a request, a transaction is rolled back
  * @param answerTimeoutMs a client that stops reading keeps a thread and a result for this time
  * @param temporaryBytes for the files of large results and parameters, and once more for those of large transactions
+ * @param isOnlyForOtherAccounts whether only clients that have logged in on loopback get sessions, which have no other way
  */
-public record SessionLimits(int maxSessions, long idleTransactionMs, long answerTimeoutMs, long temporaryBytes) {
+public record SessionLimits(
+        int maxSessions,
+        long idleTransactionMs,
+        long answerTimeoutMs,
+        long temporaryBytes,
+        boolean isOnlyForOtherAccounts) {
 
     static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
@@ -18,9 +24,12 @@ public record SessionLimits(int maxSessions, long idleTransactionMs, long answer
     private static final long SESSION_BYTES = 256 << 10;
 
     public static final SessionLimits DEFAULT =
-            new SessionLimits((int) Math.min(10_000, HEAP_BYTES / SESSION_BYTES), 300_000, 30_000, 4L << 30);
+            new SessionLimits((int) Math.min(10_000, HEAP_BYTES / SESSION_BYTES), 300_000, 30_000, 4L << 30, false);
 
     public static final SessionLimits NO_SESSIONS = DEFAULT.withMaxSessions(0);
+
+    public static final SessionLimits FOR_OTHER_ACCOUNTS = new SessionLimits(
+            DEFAULT.maxSessions, DEFAULT.idleTransactionMs, DEFAULT.answerTimeoutMs, DEFAULT.temporaryBytes, true);
 
     /** The data may be on the same disk, so the files get at most half of what is free there now. */
     long usableTemporaryBytes() {
@@ -28,14 +37,14 @@ public record SessionLimits(int maxSessions, long idleTransactionMs, long answer
     }
 
     public SessionLimits withMaxSessions(int count) {
-        return new SessionLimits(count, idleTransactionMs, answerTimeoutMs, temporaryBytes);
+        return new SessionLimits(count, idleTransactionMs, answerTimeoutMs, temporaryBytes, isOnlyForOtherAccounts);
     }
 
     public SessionLimits withTemporaryBytes(long sizeBytes) {
-        return new SessionLimits(maxSessions, idleTransactionMs, answerTimeoutMs, sizeBytes);
+        return new SessionLimits(maxSessions, idleTransactionMs, answerTimeoutMs, sizeBytes, isOnlyForOtherAccounts);
     }
 
     public SessionLimits withIdleTransactionMs(long timeoutMs) {
-        return new SessionLimits(maxSessions, timeoutMs, answerTimeoutMs, temporaryBytes);
+        return new SessionLimits(maxSessions, timeoutMs, answerTimeoutMs, temporaryBytes, isOnlyForOtherAccounts);
     }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.login.Endpoints;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Dialog;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Outcome;
 import org.flotilladb.region.runtime.Scheduler;
@@ -40,6 +42,8 @@ import org.junit.jupiter.api.Timeout;
 /** Logins to a new cluster, also those of changed clients. */
 @Timeout(300)
 class ClientAuthenticatorTest {
+    private static final InetSocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+
     private final ThreadScheduler thread = new ThreadScheduler("test-login", 1);
     private KeySpace keySpace;
 
@@ -99,7 +103,7 @@ class ClientAuthenticatorTest {
                 new SystemClock(),
                 thread);
         Function<String, Dialog> client =
-                name -> cutOff.begin(Handshake.getDefaultInstance(), name, InetAddress.getLoopbackAddress());
+                name -> cutOff.begin(Handshake.getDefaultInstance(), name, new Endpoints(LOOPBACK, LOOPBACK));
         Login forStatus = Login.newBuilder().setForStatus(true).build();
         assertTrue(next(client.apply("sa"), Login.getDefaultInstance()).reply().getUnavailable());
         assertTrue(next(client.apply(null), forStatus).reply().getUnavailable());
@@ -133,7 +137,7 @@ class ClientAuthenticatorTest {
         ClientAuthenticator node =
                 new ClientAuthenticator(() -> keySpace, () -> 0, null, new SystemClock(), recording).exempting(relayed);
         RelayedLogins.Attempt wrong = () -> {
-            node.begin(Handshake.getDefaultInstance(), null, InetAddress.getLoopbackAddress())
+            node.begin(Handshake.getDefaultInstance(), null, new Endpoints(LOOPBACK, LOOPBACK))
                     .next(Login.newBuilder().setUser("APP").build(), outcome -> {});
             return null;
         };
@@ -152,7 +156,7 @@ class ClientAuthenticatorTest {
 
     private Dialog begin(String certificateName) {
         return new ClientAuthenticator(() -> keySpace, () -> 0, null, new SystemClock(), thread)
-                .begin(Handshake.getDefaultInstance(), certificateName, InetAddress.getLoopbackAddress());
+                .begin(Handshake.getDefaultInstance(), certificateName, new Endpoints(LOOPBACK, LOOPBACK));
     }
 
     private static Outcome next(Dialog login, Login step) throws Exception {
