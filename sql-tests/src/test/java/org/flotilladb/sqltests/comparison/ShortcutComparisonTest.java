@@ -1,14 +1,12 @@
 package org.flotilladb.sqltests.comparison;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -46,19 +44,6 @@ class ShortcutComparisonTest {
             ComparedPlace.SESSION_AT_NODE,
             ComparedPlace.CLIENT,
             ComparedPlace.REPLICA);
-
-    /** When H2 has mended this, the grammar needs no OFFSET after QUALIFY, and the manual no warning. */
-    @Test
-    void h2DropsQualifyOfADerivedTableThatGetsACondition() throws SQLException {
-        String sql =
-                "SELECT * FROM (SELECT X FROM SYSTEM_RANGE(1, 2) QUALIFY RANK() OVER (ORDER BY X) = 1%s) WHERE X = 2";
-        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:");
-                Statement statement = h2.createStatement()) {
-            assertTrue(statement.executeQuery(sql.replace("%s", "")).next());
-            assertFalse(
-                    statement.executeQuery(sql.replace("%s", " OFFSET 0 ROWS")).next());
-        }
-    }
 
     /** When H2 has mended this and the next fault, local temporary tables can have the isolation of their session. */
     @Test

@@ -70,6 +70,9 @@ public final class CommandListener implements DatabaseEventListener {
             running.succeeded();
         } else if (running != null && state == STATE_STATEMENT_PROGRESS && rows == 0) {
             // H2 reports this before the first row of each query.
+            if (running.correctsLate) {
+                CommandTree.visitPlan(running.statement(), part -> PlanCorrections.apply(running.session(), part));
+            }
             passHistory(running);
             if (running.readsFilesLate) {
                 CommandTree.visitPlan(running.statement(), TextFiles::install);

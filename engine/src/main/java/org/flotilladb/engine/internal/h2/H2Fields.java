@@ -61,6 +61,7 @@ enum H2Fields {
     ASSIGNMENTS("actions", "command.dml.SetClauseList"),
     WRITE_CONDITION("condition", "command.dml.FilteredDataChangeStatement"),
     WRITE_LIMIT("fetchExpr", "command.dml.FilteredDataChangeStatement"),
+    QUALIFY_COLUMN("qualifyIndex", "command.query.Select"),
     TOP_FILTERS("topFilters", "command.query.Select"),
     SORTED_BY_INDEX("indexSortedColumns", "command.query.Select"),
     SORTED_GROUPS("isGroupSortedQuery", "command.query.Select"),

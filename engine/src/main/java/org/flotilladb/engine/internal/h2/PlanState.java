@@ -9,6 +9,7 @@ import org.h2.command.ddl.DefineCommand;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.Explain;
 import org.h2.command.dml.Insert;
+import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.command.query.SelectUnion;
@@ -57,6 +58,7 @@ public final class PlanState {
             // cancellation.
             SCANNED_ROWS.set(statement, 1);
         }
+        running.correctsLate = running.plansLate && CommandTree.any(statement, PlanCorrections::mayApplyTo);
         if (survey.table != null
                 && !survey.hasLateQuery
                 && !running.readsHistory
@@ -88,7 +90,10 @@ public final class PlanState {
         boolean hasMatch;
 
         PlanSurvey(Prepared statement) {
-            CommandTree.visitPlan(statement, this::adapt);
+            CommandTree.visitPlan(statement, part -> {
+                PlanCorrections.apply(statement.getSession(), part);
+                adapt(part);
+            });
             if (hasMatch) {
                 CancellableMatch.install(statement);
             }
@@ -108,6 +113,8 @@ public final class PlanState {
             hasMatch |= CancellableMatch.replaces(part);
             hasLateRecursion |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;
             hasLateQuery |= part instanceof Select select && select.getTopTableFilter() == null;
+            hasLateQuery |= part instanceof MergeUsing merge
+                    && merge.getSourceTableFilter().getIndex() == null;
         }
     }
 

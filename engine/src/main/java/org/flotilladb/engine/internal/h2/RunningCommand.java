@@ -85,6 +85,9 @@ public final class RunningCommand {
 
     /** Whether the queries that H2 plans while it runs may need the check of {@link TextFiles}. */
     boolean readsFilesLate;
+    /** Whether a part that H2 plans late may need {@link PlanCorrections}. */
+    boolean correctsLate;
+
     /** Whether its plan may still have a function for the past that {@link CommandListener} has not passed on. */
     boolean readsHistory;
 

@@ -6,20 +6,47 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.h2.command.query.Query;
+import org.h2.command.query.Select;
+import org.h2.command.query.SelectUnion;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Parameter;
+import org.h2.expression.Rownum;
 import org.h2.index.IndexCondition;
 import org.h2.index.QueryExpressionIndex;
 import org.h2.table.Column;
+import org.h2.table.QueryExpressionTable;
 import org.h2.table.Table;
 
 /** The plans of views, derived tables and WITH queries. H2 has one for each set of columns that a search passes to them. Stateless. */
 public final class ViewPlans {
     private ViewPlans() {}
 
+    /**
+     * Whether a condition may enter the query of a table, where it then only leaves out the rows that it rejects. QUALIFY, ROWNUM, a limit and
+     * an offset select rows by their place among the others.
+     */
+    static boolean admitsConditions(Table table) {
+        return !(table instanceof QueryExpressionTable view) || admitsConditions(view.getQuery());
+    }
+
+    private static boolean admitsConditions(Query query) {
+        return switch (query) {
+            case null -> true;
+            case Query _ when query.getOffset() != null || query.getFetch() != null -> false;
+            case SelectUnion union -> admitsConditions(union.getLeft()) && admitsConditions(union.getRight());
+            case Select select ->
+                (int) H2Fields.QUALIFY_COLUMN.get(select) < 0
+                        && !CommandTree.anyWithin(select, Rownum.class::isInstance);
+            default -> true;
+        };
+    }
+
+    /** The columns and kinds of the conditions that enter a view. */
     public static int[] masks(Table view, List<IndexCondition> conditions) {
         int[] masks = new int[view.getColumns().length];
-        ArrayList<IndexCondition> all = new ArrayList<>(conditions);
+        ArrayList<IndexCondition> all =
+                new ArrayList<>(conditions.isEmpty() || admitsConditions(view) ? conditions : List.of());
         for (IndexCondition each : all) {
             for (Column column : each.isCompoundColumns() ? each.getColumns() : new Column[] {each.getColumn()}) {
                 if (column.getColumnId() >= 0) {
