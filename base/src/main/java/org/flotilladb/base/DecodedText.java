@@ -101,6 +101,11 @@ public final class DecodedText extends Reader {
     }
 
     @Override
+    public boolean ready() throws IOException {
+        return in.ready();
+    }
+
+    @Override
     public void close() throws IOException {
         in.close();
     }

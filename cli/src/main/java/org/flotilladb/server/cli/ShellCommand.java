@@ -3,6 +3,7 @@ package org.flotilladb.server.cli;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -158,7 +159,7 @@ final class ShellCommand implements Callable<Integer> {
             throw new UsageException("--dialect loads a dump; name it with -f FILE, or send it to standard input");
         }
         try (SourceFile file = openDump();
-                DumpFile dump = DumpFile.of(file, dialect, EncodingOption.parse(options.encoding()))) {
+                DumpFile dump = DumpFile.of(file, dialect, dumpEncoding())) {
             try (ShellConnection database = database(CompletableFuture.completedFuture(connect()))) {
                 CancelSignal cancel = new CancelSignal();
                 ResultDisplay display = new ResultDisplay(System.out, System.err, scriptScreen(), cancel::isRaised);
@@ -170,6 +171,12 @@ final class ShellCommand implements Callable<Integer> {
         } catch (EOFException | ZipException e) {
             throw SourceFile.damaged("the dump", e);
         }
+    }
+
+    /** The text of an argument is decoded already, whatever its statements or the option say. */
+    private Charset dumpEncoding() {
+        boolean isArgument = !sources.isEmpty() && sources.getFirst().file == null;
+        return isArgument ? StandardCharsets.UTF_8 : EncodingOption.parse(options.encoding());
     }
 
     private SourceFile openDump() throws IOException {

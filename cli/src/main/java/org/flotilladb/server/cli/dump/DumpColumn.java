@@ -17,6 +17,7 @@ import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpToken;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
 import org.flotilladb.server.cli.transfer.types.DateTimeText;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
 
 /** The definition of a column, and what the first reading has found in its values. Used by one thread. */
 final class DumpColumn {
@@ -48,9 +49,9 @@ final class DumpColumn {
     boolean hasNull;
     /** The rows that have a value or NULL for it. */
     long statedCount;
-    /** The digits of a fraction that a column of the target database keeps. -1 unless it exists and has such a limit. */
-    int existingScale = -1;
-    /** The first value with more digits, with its line. Null if there is none. */
+    /** Null unless the column exists in the target database. */
+    TableColumn existing;
+    /** The first value that the existing column would round, with its line. Null if there is none. */
     String rounded;
     /** For MySQL: whether its own collation ignores case. Null if it has that of its table. */
     Boolean ignoresCase;
@@ -140,7 +141,7 @@ final class DumpColumn {
         if (candidates.isEmpty()) {
             throw invalid(value, valueLine);
         }
-        if (existingScale >= 0 && rounded == null && scale(type().convert(value, dialect)) > existingScale) {
+        if (existing != null && rounded == null && rounds(existing, type().convert(value, dialect))) {
             rounded = value.excerpt() + " in line " + valueLine;
         }
     }
@@ -151,17 +152,19 @@ final class DumpColumn {
                 : conflicts != null && conflicts.mayConflict(this, text);
     }
 
-    private static int scale(Object value) {
+    private static boolean rounds(TableColumn column, Object value) {
         return switch (value) {
-            case BigDecimal number -> number.stripTrailingZeros().scale();
+            case Object[] array ->
+                Arrays.stream(array).anyMatch(each -> rounds(column.parts().getFirst(), each));
+            case BigDecimal number
+            when column.type().equals("DECFLOAT") -> number.stripTrailingZeros().precision() > column.precision();
+            case BigDecimal number -> number.stripTrailingZeros().scale() > column.scale();
             case Temporal time
             when time.isSupported(ChronoField.NANO_OF_SECOND) ->
-                scale(BigDecimal.valueOf(time.getLong(ChronoField.NANO_OF_SECOND), 9));
-            case Duration duration -> scale(BigDecimal.valueOf(duration.toNanosPart(), 9));
-            case String text when DateTimeText.parseStored(text) instanceof Temporal time -> scale(time);
-            case Object[] array ->
-                Arrays.stream(array).mapToInt(DumpColumn::scale).max().orElse(0);
-            case null, default -> 0;
+                rounds(column, BigDecimal.valueOf(time.getLong(ChronoField.NANO_OF_SECOND), 9));
+            case Duration duration -> rounds(column, BigDecimal.valueOf(duration.toNanosPart(), 9));
+            case String text when column.type().startsWith("TIME") -> rounds(column, DateTimeText.parseStored(text));
+            case null, default -> false;
         };
     }
 

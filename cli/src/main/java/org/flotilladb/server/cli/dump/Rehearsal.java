@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.HashSet;
+import java.util.Properties;
 import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
 
@@ -17,7 +18,7 @@ final class Rehearsal {
     /** Returns a report with all losses, also those that the first reading has found. */
     static LoadReport run(DumpSchema schema) throws SQLException {
         LoadReport report = schema.report.withSameLosses();
-        try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+        try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:", syntaxSettings(schema.target))) {
             TargetDatabase scratch = new TargetDatabase(connection);
             copyExistingObjects(schema, scratch);
             SchemaWriter writer = new SchemaWriter(schema, scratch, report);
@@ -25,6 +26,15 @@ final class Rehearsal {
             writer.createForeignKeys();
         }
         return report;
+    }
+
+    /** The translation leaves names without quotes where these settings permit it. */
+    private static Properties syntaxSettings(TargetDatabase target) {
+        String sql = "SELECT SETTING_NAME, SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME IN"
+                + " ('MODE', 'NON_KEYWORDS', 'DATABASE_TO_LOWER', 'DATABASE_TO_UPPER', 'CASE_INSENSITIVE_IDENTIFIERS')";
+        Properties settings = new Properties();
+        target.query(sql, 1).forEach(row -> settings.setProperty(row[0], row[1]));
+        return settings;
     }
 
     /** Copies the sequences, and the tables that the dump fills or refers to. */

@@ -124,9 +124,7 @@ final class SchemaWriter {
                             + ", which becomes the year 999999999 or -999999999");
         }
         if (column.rounded != null) {
-            report.lost(
-                    column.line,
-                    "digits of " + column.rounded + ": " + what + " has " + column.existingScale + " decimal places");
+            report.lost(column.line, "digits of " + column.rounded + ", which " + what + " rounds");
         }
         if (column.computed && column.hasValue) {
             report.lost(column.line, "the values of " + what + ": its table computes its own");

@@ -20,6 +20,8 @@ import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** The database that receives a dump: its rules for names, its existing objects, and its errors. Used by one thread. */
 final class TargetDatabase {
@@ -204,11 +206,13 @@ final class TargetDatabase {
             for (int i = 1; i <= columns.getColumnCount(); i++) {
                 String typeName = columns.getColumnTypeName(i);
                 SourceType type = new SourceType(typeName, List.of(types.existing(typeName)), true, List.of());
-                DumpColumn column = new DumpColumn(columns.getColumnName(i), line, type, dialect);
-                if (typeName.matches("NUMERIC|DECIMAL|TIME.*|INTERVAL.*SECOND")) {
-                    column.existingScale = columns.getScale(i);
+                table.columns.put(
+                        columns.getColumnName(i), new DumpColumn(columns.getColumnName(i), line, type, dialect));
+            }
+            for (TableColumn each : TableColumn.of(connection, new TableName(name.schema(), name.name()))) {
+                if (table.columns.containsKey(each.name())) {
+                    table.columns.get(each.name()).existing = each;
                 }
-                table.columns.put(column.name, column);
             }
             try (ResultSet key = connection.getMetaData().getPrimaryKeys(null, name.schema(), name.name())) {
                 table.hasExistingKey = key.next();

@@ -406,7 +406,8 @@ class DumpLoaderTest {
             postgresql @ what this statement     @ (a int); DO $$ BEGIN INSERT INTO t VALUES (1); END $$
             postgresql @ have no unique key      @ (a numeric(5, 2) REFERENCES kept (n))
             postgresql @ digits of 1.239         @ (a int); INSERT INTO kept (n) VALUES (1.239)
-            postgresql @ KEPT.S has 0 decimal    @ (a int); INSERT INTO kept (s) VALUES ('10:00:00.5')
+            postgresql @ which KEPT.S rounds     @ (a int); INSERT INTO kept (s) VALUES ('10:00:00.5')
+            postgresql @ which KEPT.D rounds     @ (a int); INSERT INTO kept (d) VALUES ('{1.5,1.25}')
             mysql      @ the zero date in 1 row  @ (a date); INSERT INTO t VALUES ('0000-00-00')
             mysql      @ the prefix in           @ (a varchar(99), UNIQUE KEY (a(9)))
             mysql      @ have no unique key      @ (a int, b int, KEY (a), FOREIGN KEY (b) REFERENCES t (a))
@@ -416,7 +417,7 @@ class DumpLoaderTest {
             sqlite     @ a key of T              @ (a text UNIQUE); INSERT INTO t VALUES ('LONG')
             """)
     void dumpWithALossChangesNothingUnlessTheUserAcceptsIt(String dialect, String loss, String rest) throws Exception {
-        run("CREATE TABLE t (old INT) AS VALUES 1; CREATE TABLE kept (n NUMERIC(5, 2), s TIME)");
+        run("CREATE TABLE t (old INT) AS VALUES 1; CREATE TABLE kept (n NUMERIC(5, 2), s TIME, d DECFLOAT(2) ARRAY)");
         String dump = "DROP TABLE t; CREATE TABLE t "
                 + rest.replace("LONG", "x".repeat(ColumnType.MAX_INLINE_LENGTH + 1)) + ";";
         String refusal = fail(dialect, dump);
@@ -427,6 +428,17 @@ class DumpLoaderTest {
         assertEquals("1|0", run("SELECT old, (SELECT COUNT(*) FROM kept) FROM t"));
         String report = loadWithLosses(dialect, dump);
         assertTrue(report.substring(report.indexOf("Lost:")).contains(loss), report);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"DATABASE_TO_LOWER=TRUE;MODE=PostgreSQL", "DATABASE_TO_UPPER=FALSE", "NON_KEYWORDS=VALUE,YEAR"})
+    void settingsOfTheDatabaseCauseNoLoss(String settings) {
+        String dump = "CREATE TABLE t (id int PRIMARY KEY, value int, n int GENERATED ALWAYS AS (id * value) STORED);"
+                + " INSERT INTO t (id, value) VALUES (2, 3); SELECT n FROM t";
+        String url = "jdbc:flotilla:mem:dump" + settings.length() + ";" + settings;
+        CapturedMain run = CapturedMain.run("shell", url, "-c", dump, "--dialect", "postgresql");
+        assertTrue(run.code() == 0 && run.out().endsWith("6\n"), run::toString);
     }
 
     @Test

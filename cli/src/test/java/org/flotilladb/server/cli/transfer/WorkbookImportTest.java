@@ -180,8 +180,10 @@ class WorkbookImportTest extends TransferFixture {
     void emptyTextOfAFormulaIsAResultIfAProgramHasSavedIt() throws Exception {
         String sheet = row(1, "a", "b") + row(2, "x", "<c t='str'><f>T(1)</f><v></v></c>");
         importFails(workbook(sheet), "line 2, column 'b' has a formula without a stored result");
-        properties = "<fileVersion appName='xl'/>";
-        succeeds("import", workbook(sheet));
+        for (String program : List.of("<fileVersion appName='xl'/>", "<calcPr/>")) {
+            properties = program;
+            succeeds("import", workbook(sheet));
+        }
     }
 
     @Test

@@ -30,6 +30,7 @@ final class WorkbookFile implements Closeable {
     private final List<CellFormat> styles = new ArrayList<>();
     private final WorkbookCalendar calendar;
     private String program = "";
+    private boolean hasCalculationSettings;
     private boolean awaitsCalculation;
     private long keptBytes;
 
@@ -112,7 +113,10 @@ final class WorkbookFile implements Closeable {
         for (WorkbookPart in = kept(MAIN_PART); in.nextChild(1); ) {
             switch (in.name()) {
                 case "fileVersion" -> program = in.attribute("appName", "");
-                case "calcPr" -> awaitsCalculation = CellText.truth(in.attribute("fullCalcOnLoad", "0"));
+                case "calcPr" -> {
+                    hasCalculationSettings = true;
+                    awaitsCalculation = CellText.truth(in.attribute("fullCalcOnLoad", "0"));
+                }
                 case "workbookPr" -> {
                     is1904 = CellText.truth(in.attribute("date1904", "0"));
                     isIso = !CellText.truth(in.attribute("dateCompatibility", "1"));
@@ -158,7 +162,9 @@ final class WorkbookFile implements Closeable {
      */
     boolean isResult(String type, String stored) {
         if (stored == null || stored.isEmpty()) {
-            return stored != null && !type.equals("n") && !program.isEmpty() && !awaitsCalculation;
+            // Not each spreadsheet program states its name.
+            boolean isCalculated = (!program.isEmpty() || hasCalculationSettings) && !awaitsCalculation;
+            return stored != null && !type.equals("n") && isCalculated;
         }
         return !(awaitsCalculation && stored.strip().matches("0(\\.0)?"));
     }
