@@ -350,6 +350,14 @@ class RightsAtNodesTest {
         assertEquals(0, export.code(), export.toString());
         assertEquals(3, Files.readAllLines(copy).size());
 
+        run("main", "loader", "CREATE TABLE dumped.uploads (content BLOB, size INT AS (OCTET_LENGTH(content)))");
+        Path upload =
+                Files.writeString(folder.resolve("upload.csv"), "content,size\n" + "0f".repeat(3_000_000) + ",3000000");
+        CapturedMain large = CapturedMain.run("import", url, upload.toString(), "--table", "dumped.uploads");
+        assertEquals(0, large.code(), large.toString());
+        assertEquals("[3000000]", run("main", "loader", "SELECT size FROM OLD TABLE (DELETE FROM dumped.uploads)"));
+        run("main", "loader", "DROP TABLE dumped.uploads");
+
         Path dump = Files.writeString(
                 folder.resolve("dump.sql"), "CREATE TABLE dumped.p (id integer);\nINSERT INTO dumped.p VALUES (7);\n");
         CapturedMain load = CapturedMain.run("shell", url, "--dialect", "postgresql", "-f", dump.toString());

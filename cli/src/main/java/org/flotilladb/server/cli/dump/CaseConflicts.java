@@ -95,7 +95,7 @@ final class CaseConflicts {
         String what = table.name + "." + column.name
                 + (column.type().ignoresCase() ? " ignores case" : " is case-sensitive")
                 + " for all letters: VARCHAR_IGNORECASE may confuse " + column.caseConflict + " with another value";
-        if (table.hasUniqueKeyWith(column)) {
+        if (table.hasUniqueKeyWith(column) && schema.dialect == DumpDialect.MYSQL) {
             schema.report.lost(column.line, "a unique key that ignores case, because " + what);
         } else {
             schema.report.changed(column.line, what);

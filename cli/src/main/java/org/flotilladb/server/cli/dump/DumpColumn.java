@@ -65,6 +65,8 @@ final class DumpColumn {
     /** The first value that {@link CaseConflicts} has found, with its line. Null if there is none. */
     String caseConflict;
 
+    /** Whether it has COLLATE NOCASE, but a type that respects case. */
+    boolean needsFoldedKey;
     /** Null without COLLATE NOCASE. */
     private CaseConflicts conflicts;
 
@@ -86,6 +88,7 @@ final class DumpColumn {
     void respectCase(String conflict) {
         if (Collections.replaceAll(candidates, ColumnType.IGNORECASE, ColumnType.VARCHAR)) {
             caseConflict = conflict;
+            needsFoldedKey = true;
         }
     }
 

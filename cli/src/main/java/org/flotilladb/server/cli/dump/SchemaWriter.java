@@ -150,7 +150,32 @@ final class SchemaWriter {
                 createTable(table);
             }
             // The rows need the unique keys, so that a duplicate is replaced, skipped, or reported with its line.
-            table.keys.stream().filter(key -> key.kind() != KeyKind.INDEX).forEach(key -> createKey(table, key));
+            table.keys.stream().filter(key -> key.kind() != KeyKind.INDEX).forEach(key -> {
+                createKey(table, key);
+                createFoldedKey(table, key);
+            });
+        }
+    }
+
+    /** Keeps SQLite's rule for columns that have become case-sensitive, by a second key on invisible copies with ASCII in lower case. */
+    private void createFoldedKey(DumpTable table, TableKey key) {
+        String add = "ALTER TABLE " + table.name.sql() + " ADD ";
+        String what = "COLLATE NOCASE in " + describe("key", key.name(), table);
+        List<String> columns = new ArrayList<>(key.columns());
+        for (int i = 0; i < columns.size(); i++) {
+            String name = columns.get(i);
+            if (table.column(name, key.line()).needsFoldedKey) {
+                columns.set(i, name + "$NOCASE");
+                String sql = add + "COLUMN IF NOT EXISTS " + quoted(columns.get(i))
+                        + " VARCHAR INVISIBLE GENERATED ALWAYS AS (TRANSLATE(" + quoted(name)
+                        + ", 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz'))";
+                if (!succeeded(target.attempt(sql, key.line()), key.line(), what, true)) {
+                    return;
+                }
+            }
+        }
+        if (!columns.equals(key.columns())) {
+            succeeded(target.attempt(add + "UNIQUE " + list(columns), key.line()), key.line(), what, true);
         }
     }
 

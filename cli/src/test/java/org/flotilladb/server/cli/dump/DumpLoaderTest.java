@@ -105,7 +105,7 @@ class DumpLoaderTest {
 
     @Test
     void nocaseKeyKeepsValuesThatDifferBeyondAscii() throws Exception {
-        String report = loadWithLosses("sqlite", """
+        String report = load("sqlite", """
                 CREATE TABLE w(word TEXT COLLATE NOCASE PRIMARY KEY, other TEXT COLLATE NOCASE UNIQUE);
                 INSERT INTO w VALUES('Ö', 'Ö'), ('ö', 'öl');
                 CREATE TABLE c(word TEXT COLLATE NOCASE REFERENCES w ON DELETE CASCADE);
@@ -114,6 +114,8 @@ class DumpLoaderTest {
         assertTrue(report.contains("W.WORD is case-sensitive"), report);
         run("DELETE FROM w WHERE other = 'öL'");
         assertEquals("Ö|Ö", run("SELECT w.word, c.word FROM w, c"));
+        run("INSERT INTO w VALUES ('Öl', 'a'), ('öl', 'b')");
+        assertThrows(SQLException.class, () -> run("INSERT INTO w VALUES ('ÖL', 'c')"));
     }
 
     @Test
