@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.proto.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ import java.util.stream.Collectors;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PlacementSettings;
+import org.flotilladb.proto.Region;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.HibernationSettings;
 import org.flotilladb.region.placement.PlacementGroup;
@@ -625,9 +625,15 @@ final class SimWorld {
             text.append("\n  ").append(server.address()).append(server.up() ? " up" : " down");
             if (server.up()) {
                 server.peers().forEach(peer -> text.append("\n    ").append(describe(peer)));
-                for (Region out : server.store() == null ? List.<Region>of() : server.store().corruptRegions()) {
+                for (Region out : server.store() == null
+                        ? List.<Region>of()
+                        : server.store().corruptRegions()) {
                     text.append("\n    group ").append(out.getId()).append(" is quarantined");
-                    text.append(out.hasMerging() ? ", merging into " + out.getMerging().getTarget().getId() : "");
+                    text.append(
+                            out.hasMerging()
+                                    ? ", merging into "
+                                            + out.getMerging().getTarget().getId()
+                                    : "");
                 }
             }
         }
