@@ -66,6 +66,15 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
      * @throws SQLException with a message that contains the error and the correct form
      */
     static JdbcUrl parse(String url, Properties properties) throws SQLException {
+        try {
+            return parseAll(url, properties);
+        } catch (SQLException e) {
+            String hidden = UrlSecrets.hiddenIn(e.getMessage(), String.valueOf(url));
+            throw hidden.equals(e.getMessage()) ? e : new SQLException(hidden, e.getSQLState(), e.getErrorCode());
+        }
+    }
+
+    private static JdbcUrl parseAll(String url, Properties properties) throws SQLException {
         if (url == null || !url.startsWith(PREFIX)) {
             throw malformed(url, "it must begin with " + PREFIX + "; the forms are " + FORMS);
         }
@@ -248,6 +257,9 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     private static String hostAndPort(String url, String host) throws SQLException {
         if (host.isEmpty()) {
             throw malformed(url, "a host is missing: write //host:port,host:port/DATABASE");
+        }
+        if (host.contains("=") || host.contains("@")) {
+            throw malformed(url, "'" + host + "' is no host: write settings after a ';'");
         }
         int colon = host.lastIndexOf(':');
         if (colon < 0 || host.endsWith("]")) {

@@ -166,7 +166,11 @@ class CurrentCatalogTest {
         change("REVOKE ALL ON salaries FROM reports");
         for (String place : List.of("CLIENT", "NODE")) {
             for (String isolation : List.of("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")) {
-                for (String sql : List.of(READ, READ + " WHERE id = 1", "UPDATE salaries SET id = 5 WHERE id = 1")) {
+                for (String sql : List.of(
+                        READ,
+                        READ + " WHERE id = 1",
+                        "UPDATE salaries SET id = 5 WHERE id = 1",
+                        "SELECT * FROM FLOTILLA_CHANGES(NULL, NULL, 'salaries')")) {
                     change("CREATE ROLE IF NOT EXISTS staff", "GRANT ALL ON salaries TO staff", grant);
                     try (Connection user = writer(place, isolation)) {
                         change(revoke);

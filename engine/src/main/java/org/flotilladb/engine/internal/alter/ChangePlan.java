@@ -229,6 +229,13 @@ final class ChangePlan implements AutoCloseable {
                 : source.mainColumn() != SearchRow.ROWID_INDEX && conversion.copies(source.mainColumn(), main);
     }
 
+    /** Returns whether the statement drops the column whose values are the row numbers. A job would keep these. */
+    boolean dropsRowNumbers() {
+        return conversion != null
+                && source.mainColumn() >= 0
+                && target.findColumn(source.columns().get(source.mainColumn())) == null;
+    }
+
     /** Returns whether the kept rows get a default such as CURRENT_TIMESTAMP. Each dry run would give them another value. */
     boolean hasChangingDefault() {
         return source != null

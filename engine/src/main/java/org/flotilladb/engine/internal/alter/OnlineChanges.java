@@ -188,6 +188,9 @@ public final class OnlineChanges {
                 }
                 return Work.NO_JOB;
             }
+            if (plan.dropsRowNumbers()) {
+                return Work.NO_JOB;
+            }
             if (plan.hasChangingDefault()) {
                 state.mayKeepRows = false;
                 return plan(edit, state);

@@ -26,6 +26,11 @@ public record TableParameter(long table, boolean hasLayout, long job) {
         return text.contains(LAYOUT);
     }
 
+    /** The first word, which is the number of the table unless the parameter is of another engine. */
+    public static String numberIn(String text) {
+        return text.split(" ", 2)[0];
+    }
+
     public TableParameter withJob(long next) {
         return new TableParameter(table, hasLayout, next);
     }

@@ -191,7 +191,7 @@ public final class Definition {
     }
 
     /** Returns the names of the columns of a table. */
-    List<String> columns() {
+    public List<String> columns() {
         List<String> columns = new ArrayList<>();
         List<Token> tokens = isTable() ? tokens() : List.of();
         int brackets = 0;

@@ -57,7 +57,7 @@ final class DelegateIndex extends TableIndex {
         if (KeptRows.twinOf(regionTable) == null) {
             regionTable.continueRowNumbers(session);
         }
-        rows.setMainColumn(SearchRow.ROWID_INDEX);
+        rows.dropMainColumn(session);
         rows.setSource(rows);
     }
 

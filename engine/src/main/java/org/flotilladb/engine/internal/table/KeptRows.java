@@ -87,6 +87,10 @@ public final class KeptRows {
                 || (change.changed() != null && !keepsValues(session, original, change.changed()))) {
             return null;
         }
+        if (original.rowIndex().hasJustLostMainColumn(session)) {
+            // The row numbers are the values of the dropped column, which only a copy leaves behind.
+            return null;
+        }
         List<Origin> origins = new ArrayList<>();
         boolean widens = false;
         for (Column column : copy.columns) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import java.lang.ref.WeakReference;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayDeque;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
@@ -41,6 +43,7 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
     private static final int ONE_PAGE_ROWS = 256;
 
     private int mainColumn = SearchRow.ROWID_INDEX;
+    private WeakReference<RunningCommand> lostMainColumnIn = new WeakReference<>(null);
     private Index source = this;
 
     RowIndex(KeySpaceTable table, int id) {
@@ -56,6 +59,17 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
     /** Returns the column whose value is the row number, or {@link SearchRow#ROWID_INDEX}. */
     public int mainColumn() {
         return mainColumn;
+    }
+
+    /** H2 drops a primary key before it drops its column, in the same statement. */
+    void dropMainColumn(SessionLocal session) {
+        mainColumn = SearchRow.ROWID_INDEX;
+        lostMainColumnIn = new WeakReference<>(RunningCommand.of(session));
+    }
+
+    /** Whether the running statement has dropped the primary key whose values are the row numbers. */
+    boolean hasJustLostMainColumn(SessionLocal session) {
+        return RunningCommand.of(session) != null && lostMainColumnIn.refersTo(RunningCommand.of(session));
     }
 
     void setMainColumn(int column) {

@@ -12,7 +12,12 @@ final class RocksErrors {
     static StorageException ofRows(String where, RocksDBException e) {
         StorageException of = of("read", where, e);
         return of.kind() == StorageException.Kind.CORRUPT
-                ? new StorageException(StorageException.Kind.DAMAGED_ROWS, of.getMessage(), e)
+                ? new StorageException(
+                        StorageException.Kind.DAMAGED_ROWS,
+                        "Cannot read " + where + ": " + cause(e)
+                                + ". Other replicas replace the damaged rows. If there are none,"
+                                + " restore this directory from a backup.",
+                        e)
                 : of;
     }
 
@@ -53,7 +58,10 @@ final class RocksErrors {
             case CORRUPT -> " The files are damaged: restore this directory from a replica or a backup.";
             default -> "";
         };
-        String cause = String.valueOf(e.getMessage()).replaceFirst("[.\\s]+$", "");
-        return new StorageException(kind, "Cannot " + action + " " + where + ": " + cause + "." + hint, e);
+        return new StorageException(kind, "Cannot " + action + " " + where + ": " + cause(e) + "." + hint, e);
+    }
+
+    private static String cause(RocksDBException e) {
+        return String.valueOf(e.getMessage()).replaceFirst("[.\\s]+$", "");
     }
 }

@@ -131,9 +131,11 @@ final class BackupJob {
             reader.start();
             BackupFile.Header header =
                     BackupFile.Header.after(parent, name, database.contentTimeMs(), reader.startTs(), lineage, seal);
+            DatabaseSnapshot keys = new DatabaseSnapshot(reader, database.id());
             try (PendingBackup pending = new PendingBackup(target, before, header);
-                    BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, workers)) {
-                copy(new DatabaseSnapshot(reader, database.id()), writer);
+                    BackupWriter writer = new BackupWriter(
+                            pending.begin(), header, parent, passphrase, workers, keys.droppedColumns()::checkFormer)) {
+                copy(keys, writer);
                 if (job != null) {
                     // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
                     job.save(new byte[0]);
@@ -155,7 +157,7 @@ final class BackupJob {
         if (!full && before != null && before.backups().last() != null) {
             try {
                 return attempt.writeAfter(parent(before.backups().last(), lineage, seal));
-            } catch (DamagedBackupException e) {
+            } catch (DamagedBackupException | DroppedColumns.NeedsFullBackup e) {
                 listener.note(e.getMessage() + " Therefore this backup is a full one.");
             }
         }

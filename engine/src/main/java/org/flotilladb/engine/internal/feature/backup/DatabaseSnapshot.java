@@ -30,6 +30,10 @@ final class DatabaseSnapshot implements KeyCursor {
                 .iterator();
     }
 
+    DroppedColumns droppedColumns() {
+        return dropped;
+    }
+
     @Override
     public boolean next() {
         while (true) {

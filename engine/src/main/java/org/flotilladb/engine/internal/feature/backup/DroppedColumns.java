@@ -1,6 +1,8 @@
 package org.flotilladb.engine.internal.feature.backup;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,10 +25,29 @@ final class DroppedColumns {
 
     private final TreeSet<byte[]> lobs = new TreeSet<>(Arrays::compareUnsigned);
 
+    /** By the name of the table, and by its number, of which one outlasts a rename and the other a copy. */
+    private final Map<Object, Definition> tables = new HashMap<>();
+
+    private final byte[] portableCatalog;
+
+    /** The deletions of an incremental backup would be the index entries of a dropped column, and so have its values. */
+    static final class NeedsFullBackup extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        NeedsFullBackup(Definition table) {
+            super("A column of " + table.name() + " was dropped or renamed.");
+        }
+    }
+
     DroppedColumns(KeyTransaction reader, long database) {
+        portableCatalog = new PortableKeys(database).toPortable(CatalogKeys.catalogRows(database));
         for (KeyCursor catalog = scan(reader, CatalogKeys.catalogRows(database)); catalog.next(); ) {
-            CatalogRow row = new CatalogRow(catalog.value());
-            List<String> parameters = new Definition(0, row.type(), row.sql()).tableParameters();
+            Definition definition = definition(catalog.value());
+            List<String> parameters = definition.tableParameters();
+            if (!parameters.isEmpty()) {
+                tables.put(definition.name(), definition);
+                tables.put(number(definition), definition);
+            }
             if (!parameters.isEmpty() && TableParameter.namesLayout(parameters.getFirst())) {
                 long table = TableParameter.parse(parameters.getFirst()).table();
                 layouts.put(CatalogKeys.rows(database, table), RowLayout.of(parameters));
@@ -42,6 +63,26 @@ final class DroppedColumns {
                 }
             }
         });
+    }
+
+    private static Definition definition(byte[] stored) {
+        CatalogRow row = new CatalogRow(stored);
+        return new Definition(0, row.type(), row.sql());
+    }
+
+    private static String number(Definition table) {
+        return TableParameter.numberIn(table.tableParameters().getFirst());
+    }
+
+    /** Receives a portable key of the parent backup that has changed. The catalog precedes all tables. */
+    void checkFormer(byte[] key, byte[] value) {
+        Definition former = KeyBytes.startsWith(key, portableCatalog) ? definition(value) : null;
+        if (former != null && !former.tableParameters().isEmpty()) {
+            Definition present = tables.getOrDefault(number(former), tables.get(former.name()));
+            if (present != null && !new HashSet<>(present.columns()).containsAll(former.columns())) {
+                throw new NeedsFullBackup(present);
+            }
+        }
     }
 
     private static KeyCursor scan(KeyTransaction reader, byte[] prefix) {

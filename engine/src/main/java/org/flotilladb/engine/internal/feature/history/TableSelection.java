@@ -222,6 +222,13 @@ final class TableSelection {
         User user = session.getUser();
         Schema schema = session.getDatabase().findSchema(table.getSchema().getName());
         Table present = schema == null ? null : schema.findTableOrView(null, table.getName());
-        return user.isAdmin() || (present instanceof KeySpaceTable && user.hasTableRight(present, Right.SELECT));
+        if (user.isAdmin() || !(present instanceof KeySpaceTable same) || !user.hasTableRight(same, Right.SELECT)) {
+            return user.isAdmin();
+        }
+        if (!session.getAutoCommit()) {
+            // The mirror of an open transaction may be older than a REVOKE, which each access to a table checks.
+            same.transaction(session);
+        }
+        return true;
     }
 }

@@ -48,6 +48,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups of one key space in memory, restored into another one. */
 class BackupTest {
@@ -187,7 +189,14 @@ class BackupTest {
         run(session, "ALTER TABLE S ADD LATE VARCHAR DEFAULT 'hush'", "INSERT INTO S(ID, SCAN) VALUES (2, 'hush')");
         backup();
         run(session, "ALTER TABLE S DROP COLUMN PIN, SCAN, LATE");
-        backup();
+        assertFalse(backup().isIncremental(), "its deletions would be the entries of the index");
+        run(
+                session,
+                "ALTER TABLE S ADD MORE INT",
+                "ALTER TABLE S RENAME TO R",
+                "DROP TABLE T",
+                "ALTER TABLE R RENAME TO S");
+        assertTrue(backup().isIncremental());
 
         SqlSession copy = restored();
         check(copy, "SELECT ID, LENGTH(KEPT), N FROM S", "1,16000000,5;2,null,null");
@@ -200,6 +209,15 @@ class BackupTest {
             return 0;
         });
         run(copy, "DELETE FROM S");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 11_000})
+    void rowNumbersKeepNoValueOfADroppedPrimaryKey(int rows) throws SQLException {
+        run(session, "CREATE TABLE S(CARD BIGINT PRIMARY KEY, N INT)");
+        run(session, "INSERT INTO S SELECT 4111000000 + X, X FROM SYSTEM_RANGE(1, " + rows + ")");
+        run(session, "ALTER TABLE S DROP COLUMN CARD");
+        check(session, "SELECT COUNT(*) FROM S WHERE _ROWID_ < 4111000000", "" + rows);
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 
 /**
  * Writes the file of one backup. It receives all keys of the database, and stores their difference from the parent backup. Used by one
@@ -17,14 +18,24 @@ public final class BackupWriter implements Closeable {
     private final EntryWriter entries;
     private final ChainReader parent;
     private final ContentChecksum content = new ContentChecksum();
+    private final BiConsumer<byte[], byte[]> replaced;
     private boolean hasStarted;
     private boolean parentHasKey;
 
-    /** @param parent the chain that the header names */
+    /**
+     * @param parent the chain that the header names
+     * @param replaced receives each key of the parent that changes or is deleted, with its value there
+     */
     public BackupWriter(
-            OutputStream out, BackupFile.Header header, BackupChain parent, Passphrase passphrase, Executor compressors)
+            OutputStream out,
+            BackupFile.Header header,
+            BackupChain parent,
+            Passphrase passphrase,
+            Executor compressors,
+            BiConsumer<byte[], byte[]> replaced)
             throws IOException {
         this.entries = new EntryWriter(out, header, passphrase, compressors);
+        this.replaced = replaced;
         this.parent = new ChainReader(parent, passphrase);
     }
 
@@ -37,6 +48,9 @@ public final class BackupWriter implements Closeable {
         }
         boolean existed = parentHasKey && Arrays.equals(parent.key(), key);
         if (!existed || !Arrays.equals(parent.value(), value)) {
+            if (existed) {
+                replaced.accept(key, parent.value());
+            }
             entries.write(key, value, 0, false);
         }
         if (existed) {
@@ -65,6 +79,7 @@ public final class BackupWriter implements Closeable {
             if (count == DELETIONS_IN_A_CALL) {
                 return false;
             }
+            replaced.accept(parent.key(), parent.value());
             entries.write(parent.key(), null, 0, false);
             parentHasKey = parent.next();
         }

@@ -63,7 +63,8 @@ class BackupFilesTest {
         BackupFile.Header header =
                 header(parent, passphrase.sealAfter(before.backups().newest()));
         try (PendingBackup pending = new PendingBackup(place(), before, header);
-                BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, Runnable::run)) {
+                BackupWriter writer =
+                        new BackupWriter(pending.begin(), header, parent, passphrase, Runnable::run, (_, _) -> {})) {
             for (Map.Entry<String, byte[]> each : keys.entrySet()) {
                 while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
                     // More deletions follow.

@@ -92,8 +92,8 @@ class LogFilesTest {
         RunHistory before = new RunHistory(place);
         BackupFile.Header header = BackupFile.Header.after(BackupChain.EMPTY, "main", timeMs, nowTs(), LINEAGE, seal);
         try (PendingBackup pending = new PendingBackup(BackupLocation.of(place), before, header);
-                BackupWriter writer =
-                        new BackupWriter(pending.begin(), header, BackupChain.EMPTY, passphrase, Runnable::run)) {
+                BackupWriter writer = new BackupWriter(
+                        pending.begin(), header, BackupChain.EMPTY, passphrase, Runnable::run, (_, _) -> {})) {
             for (Map.Entry<String, String> each : keys.entrySet()) {
                 writer.tryAdd(each.getKey().getBytes(UTF_8), each.getValue().getBytes(UTF_8));
             }
