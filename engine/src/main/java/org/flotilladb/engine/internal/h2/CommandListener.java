@@ -114,9 +114,26 @@ public final class CommandListener implements DatabaseEventListener {
             return;
         }
         detachViews(session.getDatabase());
-        Prepared statement = CommandTree.first(command);
-        PreparedPlans.release(statement);
+        Prepared untyped = CommandTree.first(command);
+        PreparedPlans.release(untyped);
+        CommandContainer container = CommandTree.firstContainer(command);
+        Prepared statement = TypedPlans.forValues(session, container, untyped);
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
+        if (statement.equals(untyped)) {
+            adapt(session, statement, running);
+            return;
+        }
+        CommandTree.setStatement(container, statement);
+        try {
+            adapt(session, statement, running);
+        } finally {
+            // The last step, because others put the typed plan back.
+            running.alsoOnEnd(() -> CommandTree.setStatement(container, untyped));
+        }
+    }
+
+    private void adapt(SessionLocal session, Prepared statement, RunningCommand running) {
+
         if (running.statement() instanceof RunScriptCommand || running.statement() instanceof ScriptCommand) {
             // H2 would use the file of the first execution again, although the parameter has changed.
             H2Fields.SCRIPT_FILE_NAME.set(running.statement(), null);

@@ -91,8 +91,11 @@ public final class CommandTree {
 
     /** Returns the first statement of a command. */
     public static Prepared first(Command command) {
-        Object container = command instanceof CommandContainer ? command : H2Fields.COMMAND.get(command);
-        return (Prepared) PREPARED.get((CommandContainer) container);
+        return (Prepared) PREPARED.get(firstContainer(command));
+    }
+
+    static CommandContainer firstContainer(Command command) {
+        return command instanceof CommandContainer single ? single : (CommandContainer) H2Fields.COMMAND.get(command);
     }
 
     static void setStatement(CommandContainer command, Prepared statement) {

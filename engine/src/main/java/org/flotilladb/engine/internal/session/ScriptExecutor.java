@@ -8,6 +8,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.flotilladb.engine.JsonbCasts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.h2.LegacyScript;
@@ -59,7 +60,7 @@ final class ScriptExecutor {
     private int runEach(ScriptFile file) throws SQLException {
         int count = 0;
         for (String statement = file.next(); statement != null; statement = file.next()) {
-            run(statement, false);
+            run(JsonbCasts.forH2(statement), false);
             count++;
         }
         return count;
