@@ -276,7 +276,8 @@ class ConsolePageTest {
         Connection owner = keep(DriverManager.getConnection(url));
         openConsole(url);
         Future<Boolean> endless = threads.submit(() -> owner.createStatement()
-                .execute("CREATE TABLE copied AS SELECT X FROM SYSTEM_RANGE(1, 1e12) WHERE X < 20000 OR RAND() > 2"));
+                .execute(
+                        "CREATE TABLE copied AS SELECT X FROM SYSTEM_RANGE(1, 1e12) WHERE X < 20000 OR MOD(X, 2) = 2"));
         browser.click("Jobs");
         browser.await("//tr[contains(., 'COPIED') or contains(., 'copied')]//button[. = 'Cancel']")
                 .click();

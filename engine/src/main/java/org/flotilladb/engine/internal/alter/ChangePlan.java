@@ -9,6 +9,8 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.StoredRow;
+import org.flotilladb.engine.internal.h2.CancellableMatch;
+import org.flotilladb.engine.internal.h2.SessionDependence;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;
@@ -88,6 +90,9 @@ final class ChangePlan implements AutoCloseable {
                         .filter(column ->
                                 !column.isNullable() && source.nullable().contains(column.getName()))
                         .toList();
+        if (target != null) {
+            CancellableMatch.installIn(target);
+        }
         run.continueSequences(state.sequences);
         // The query of CREATE TABLE AS sees its incomplete table in H2, too.
         run.setIncomplete(source == null ? List.of() : hiddenPrefixes());
@@ -168,7 +173,12 @@ final class ChangePlan implements AutoCloseable {
 
     /** Returns whether the statement needs the rows, and a job can process them one by one. */
     boolean suitsJob() {
-        return !run.watcher().hasFunctionRead() && takesRowsOneByOne();
+        return !run.watcher().hasFunctionRead() && takesRowsOneByOne() && !copyNeedsSession();
+    }
+
+    /** A copy also computes the generated columns, and checks the domains, that the statement does not name. */
+    private boolean copyNeedsSession() {
+        return writesRows() && Stream.of(target.getColumns()).anyMatch(SessionDependence::ofRewritten);
     }
 
     /** Returns whether the statement needs the rows, and no row depends on other rows of its table. */

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -15,8 +16,11 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.DdlObserver;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.sequence.CurrentValues;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
 import org.flotilladb.engine.internal.statement.SequenceRequest;
@@ -49,6 +53,7 @@ final class DryRun implements AutoCloseable {
     private final Set<Integer> namedSequences = new TreeSet<>();
 
     private boolean sharesSequences = true;
+    private Instant time = Instant.now();
 
     /** @param reader reads the catalog */
     DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
@@ -120,6 +125,18 @@ final class DryRun implements AutoCloseable {
         space.setIncomplete(prefixes);
     }
 
+    /** Sets CURRENT_TIMESTAMP for all later evaluations, which are parts of one statement. */
+    void setTime(Instant ofStatement) {
+        time = ofStatement;
+    }
+
+    /** Returns the last values of sequences, as {@link CurrentValues} writes them. */
+    byte[] currentValues() {
+        RowWriter out = new RowWriter();
+        CurrentValues.write(h2(), out);
+        return out.toBytes();
+    }
+
     /** Runs a DDL statement on empty tables. */
     void execute(String sql) throws SQLException {
         CatalogMirror.of(h2()).setObserver(watcher);
@@ -162,6 +179,7 @@ final class DryRun implements AutoCloseable {
         space.connect(reader, key -> sharesSequences && sequences.containsKey(key) && !ownSequences.contains(key));
         try {
             return session.execute(null, connection -> {
+                H2Sessions.setTime(h2(), time);
                 SequenceBlocks blocks = CatalogMirror.of(h2()).sequences();
                 List<Sequence> used = namedSequences.stream()
                         .map(blocks::byId)

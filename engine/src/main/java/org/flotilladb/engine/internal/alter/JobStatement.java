@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.statement.StatementText;
@@ -72,7 +73,7 @@ public record JobStatement(
     }
 
     void applyTo(SessionLocal session) {
-        session.getDatabase().setMode(Mode.getInstance(mode));
+        session.getDatabase().setMode(DefinitionModes.original(Mode.getInstance(mode)));
         session.getDatabase().setDefaultNullOrdering(DefaultNullOrdering.valueOf(nullOrdering));
         applyToSession(session);
     }

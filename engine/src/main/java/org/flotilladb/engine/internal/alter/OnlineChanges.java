@@ -50,8 +50,7 @@ public final class OnlineChanges {
         NO_JOB,
         /** The present rows may violate it. */
         CHECK_AND_JOB,
-        /** The same, and the check computes new values. */
-        CHECK_AND_COPY,
+
         JOB
     }
 
@@ -69,12 +68,11 @@ public final class OnlineChanges {
     /**
      * Runs a statement as a job, and returns at its end. A new layout needs only the last step of a job.
      *
-     * @param hasEffects whether a row would get other values if it were computed again
      * @return false if the statement needs no job, cannot be one, or has an error. Nothing was changed then
      */
-    public boolean run(String sql, SessionLocal session, boolean hasEffects) throws SQLException {
+    public boolean run(String sql, SessionLocal session) throws SQLException {
         try {
-            return runJob(JobStatement.of(sql, database, session), session, hasEffects);
+            return runJob(JobStatement.of(sql, database, session), session);
         } catch (SQLException | KeySpaceException e) {
             if (IncompleteKeysRead.hasCaused(e)) {
                 return false;
@@ -83,7 +81,7 @@ public final class OnlineChanges {
         }
     }
 
-    private boolean runJob(JobStatement statement, SessionLocal session, boolean hasEffects) throws SQLException {
+    private boolean runJob(JobStatement statement, SessionLocal session) throws SQLException {
         boolean hasCheckedRows = false;
         while (true) {
             ChangeCheckpoint state = new ChangeCheckpoint(database.id(), statement);
@@ -98,8 +96,7 @@ public final class OnlineChanges {
                     return edit.isCommitted();
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
-                if (others.isEmpty()
-                        && (hasCheckedRows || work == Work.JOB || (hasEffects && work == Work.CHECK_AND_COPY))) {
+                if (others.isEmpty() && (hasCheckedRows || work == Work.JOB)) {
                     job = start(edit, state);
                 }
             } catch (KeySpaceException e) {
@@ -110,7 +107,9 @@ public final class OnlineChanges {
                 continue;
             }
             if (job != null) {
-                follow(job, session);
+                SchemaJob work = new SchemaJob(database, job);
+                follow(job, work, session);
+                work.passCurrentValues(session);
                 return true;
             }
             if (others.isEmpty()) {
@@ -208,7 +207,7 @@ public final class OnlineChanges {
                     : plan.newIndexes().stream().mapToLong(Index::getId).max().orElse(0);
             state.references = plan.references();
             state.parents = plan.parents();
-            return !plan.canRejectRows() ? Work.JOB : plan.writesRows() ? Work.CHECK_AND_COPY : Work.CHECK_AND_JOB;
+            return plan.canRejectRows() ? Work.CHECK_AND_JOB : Work.JOB;
         } catch (SQLException e) {
             // The session runs the statement itself, and reports its error.
             return Work.NO_JOB;
@@ -243,21 +242,21 @@ public final class OnlineChanges {
 
     /** Continues a job that this process has taken over. Returns at once. */
     public static void continueJob(FlotillaDatabase database, LeasedJob job) {
-        CompletableFuture<SQLException> unused = runInBackground(database, job);
+        CompletableFuture<SQLException> unused = runInBackground(database, job, new SchemaJob(database, job));
     }
 
     /** The job has its own thread, because the requests of a cancelled statement's thread fail. */
-    private static CompletableFuture<SQLException> runInBackground(FlotillaDatabase database, LeasedJob job) {
-        return job.runOnOwnThread("flotilla-job-", () -> new SchemaJob(database, job).run())
-                .exceptionally(e -> {
-                    database.jobs().watchSchemaChanges();
-                    return DbException.convert(e).getSQLException();
-                });
+    private static CompletableFuture<SQLException> runInBackground(
+            FlotillaDatabase database, LeasedJob job, SchemaJob work) {
+        return job.runOnOwnThread("flotilla-job-", work::run).exceptionally(e -> {
+            database.jobs().watchSchemaChanges();
+            return DbException.convert(e).getSQLException();
+        });
     }
 
     /** Reports the progress of the statement's job, and returns or throws at its end. */
-    private void follow(LeasedJob job, SessionLocal session) throws SQLException {
-        CompletableFuture<SQLException> end = runInBackground(database, job);
+    private void follow(LeasedJob job, SchemaJob work, SessionLocal session) throws SQLException {
+        CompletableFuture<SQLException> end = runInBackground(database, job, work);
         try {
             while (!hasEnded(end, POLL_MS * 1_000_000L)) {
                 checkCanceled(session);

@@ -2,11 +2,13 @@ package org.flotilladb.engine.internal.alter;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
+import org.h2.expression.Rownum;
 import org.h2.result.Row;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
@@ -38,7 +40,10 @@ final class RowConversion {
      */
     static RowConversion of(TableShape source, KeySpaceTable target, TableFilter filter) {
         Select select = filter == null ? null : filter.getSelect();
-        if (select == null || select.isGroupQuery() || select.isWindowQuery()) {
+        if (select == null
+                || select.isGroupQuery()
+                || select.isWindowQuery()
+                || CommandTree.any(select, Rownum.class::isInstance)) {
             return null;
         }
         int count = select.getExpressions().size();

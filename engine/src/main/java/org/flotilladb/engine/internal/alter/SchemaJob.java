@@ -1,18 +1,24 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.sequence.CurrentValues;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 import org.h2.result.SearchRow;
 import org.slf4j.Logger;
@@ -48,6 +54,9 @@ final class SchemaJob {
     private final LeasedJob job;
     private final BatchRunner batches;
 
+    /** The last values that the runs of this process have taken from sequences, in their order. */
+    private final List<byte[]> currentValues = new CopyOnWriteArrayList<>();
+
     SchemaJob(FlotillaDatabase database, LeasedJob job) {
         this.database = database;
         this.job = job;
@@ -71,6 +80,12 @@ final class SchemaJob {
         } finally {
             job.close();
         }
+    }
+
+    /** Lets CURRENT VALUE FOR show the values of the job. Called by the thread of the session, after the job. */
+    void passCurrentValues(SessionLocal session) {
+        currentValues.forEach(values -> CurrentValues.read(
+                new RowReader(values), session, CatalogMirror.of(session).sequences()));
     }
 
     /** Returns null, a permanent error, or the last temporary one. */
@@ -128,7 +143,10 @@ final class SchemaJob {
                 database.statistics().analyze(batches.state().newTable);
             }
             copy.catchUp();
-            switchCatalog(copy::finish);
+            switchCatalog(() -> {
+                copy.finish();
+                currentValues.add(plan.run().currentValues());
+            });
         }
     }
 
@@ -137,6 +155,7 @@ final class SchemaJob {
         batches.read(snapshot -> {
             try (ChangePlan plan = plan(snapshot)) {
                 new QueryCopy(database, plan, batches, job).run(snapshot);
+                currentValues.add(plan.run().currentValues());
                 return null;
             }
         });
@@ -173,6 +192,7 @@ final class SchemaJob {
             plan.close();
             throw refused("another DDL statement has changed an object that it uses");
         }
+        plan.run().setTime(Instant.ofEpochMilli(job.startedMs(reader)));
         return plan;
     }
 

@@ -49,8 +49,12 @@ final class StatementWatcher implements DdlObserver {
     }
 
     @Override
-    public void plans(TableFilter filter) {
+    public void statementBegins() {
         hasFunctionRead |= H2CallContext.runsFunction();
+    }
+
+    @Override
+    public void plans(TableFilter filter) {
         readTables.add(((KeySpaceTable) filter.getTable()).physicalId());
         if (filter.getTable().equals(firstLocked) && !createdTables.isEmpty()) {
             copyFilters.add(filter);
@@ -67,7 +71,7 @@ final class StatementWatcher implements DdlObserver {
         return firstLocked == null ? 0 : firstLocked.physicalId();
     }
 
-    /** Returns whether a function has read a table. H2 may have put its result for the empty table into a definition. */
+    /** Returns whether a function has run SQL. H2 may have put its result for empty tables and another session into a definition. */
     boolean hasFunctionRead() {
         return hasFunctionRead;
     }

@@ -9,6 +9,9 @@ public interface DdlObserver {
 
     DdlObserver NONE = new DdlObserver() {};
 
+    /** H2 begins a statement, perhaps one of a function. */
+    default void statementBegins() {}
+
     /** H2 has created the object of a table. */
     default void created(Table table) {}
 

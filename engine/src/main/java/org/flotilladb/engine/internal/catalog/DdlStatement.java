@@ -211,13 +211,13 @@ public final class DdlStatement {
      */
     public void beforeUnfencedRows() {
         if (hasEffects() || (namesSequences() && !hasFailedDryRun)) {
-            wantsDryRun = description.has(Trait.CAN_BE_JOB) && !hasEffects();
+            wantsDryRun = description.has(Trait.HAS_DRY_RUN) && !hasEffects();
             throw runFenced();
         }
     }
 
     /** Returns whether the statement assigns a variable or calls a function that is not deterministic. */
-    public boolean hasEffects() {
+    private boolean hasEffects() {
         return description.has(Trait.HAS_EFFECTS);
     }
 

@@ -64,6 +64,19 @@ public final class CatalogChange {
     }
 
     /**
+     * Returns whether another definition still has the types of an earlier object. H2 compiles a view again only for the tables and views
+     * of its outermost FROM clause.
+     */
+    public boolean outdatesQueries() {
+        return Stream.concat(former.stream(), written.stream())
+                .filter(Definition::isInSchema)
+                .anyMatch(changed -> catalog.dependents(List.of(changed)).stream()
+                        .filter(user -> !written.contains(user))
+                        .anyMatch(user ->
+                                user.hasInnerQuery() || (user.isView() && changed.type() != DbObject.TABLE_OR_VIEW)));
+    }
+
+    /**
      * Throws if a definition would no longer load.
      *
      * @param live the database in which the statement has run

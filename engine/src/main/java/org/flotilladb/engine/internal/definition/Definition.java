@@ -150,6 +150,11 @@ public final class Definition {
         return type == DbObject.TABLE_OR_VIEW && isForced();
     }
 
+    /** Whether the text has a subquery, a derived table or a WITH query. */
+    boolean hasInnerQuery() {
+        return tokens().stream().anyMatch(token -> token.depth > 0 && token.is("SELECT"));
+    }
+
     /** Whether this is an index, a primary key or a unique constraint. */
     boolean isKey() {
         return type == DbObject.INDEX || (type == DbObject.CONSTRAINT && (has("PRIMARY") || has("UNIQUE")));

@@ -90,9 +90,11 @@ public final class DefinitionLoader {
         this.translation = translation;
         this.database = database;
         this.session = database.getSystemSession();
+        DefinitionModes.useOriginal(database);
         this.otherModes = Stream.concat(
                         Stream.of(likelyMode),
                         Stream.of(Mode.ModeEnum.values()).map(mode -> Mode.getInstance(mode.name())))
+                .map(DefinitionModes::original)
                 .filter(mode -> mode != database.getMode())
                 .distinct()
                 .toList();

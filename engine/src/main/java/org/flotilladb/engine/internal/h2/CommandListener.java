@@ -38,6 +38,7 @@ public final class CommandListener implements DatabaseEventListener {
     private static final ThreadLocal<?> SESSION =
             (ThreadLocal<?>) H2Fields.SESSION_OF_THREAD.getStatic(SessionLocal.class);
 
+    private final Runnable beforeEach;
     private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
     private final Consumer<Prepared> withHistory;
     private final BiConsumer<SessionLocal, Boolean> afterFailedDefinition;
@@ -46,16 +47,19 @@ public final class CommandListener implements DatabaseEventListener {
     private volatile long detachedAt = -1;
 
     /**
+     * @param beforeEach called before each statement
      * @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null
      * @param withHistory called with each new plan that reads the past, and again when H2 may have planned more of it
      * @param afterFailedDefinition called when a DDL statement has begun and not succeeded, with whether it is a part of another one
      */
     public CommandListener(
+            Runnable beforeEach,
             BiFunction<SessionLocal, Prepared, Runnable> beforeNested,
             Consumer<Prepared> withHistory,
             BiConsumer<SessionLocal, Boolean> afterFailedDefinition) {
         this.afterFailedDefinition = afterFailedDefinition;
         this.withHistory = withHistory;
+        this.beforeEach = beforeEach;
         this.beforeNested = beforeNested;
     }
 
@@ -113,6 +117,7 @@ public final class CommandListener implements DatabaseEventListener {
             // H2 repeats the running command after a conflict in a temporary table.
             return;
         }
+        beforeEach.run();
         detachViews(session.getDatabase());
         Prepared untyped = CommandTree.first(command);
         PreparedPlans.release(untyped);
@@ -169,6 +174,11 @@ public final class CommandListener implements DatabaseEventListener {
             replace(running, session, () -> {
                 throw DbException.getUnsupportedException("DATABASE_EVENT_LISTENER; Flotilla needs its own listener");
             });
+        } else if (statement instanceof Set
+                && H2Fields.SETTING_TYPE.get(statement).equals(SetTypes.MODE)) {
+            replace(running, session, () -> DefinitionModes.run(statement));
+        } else if (statement instanceof Set set && CaseFunctions.wouldBeEndedBy(set)) {
+            replace(running, session, () -> CaseFunctions.run(set));
         }
         if (running.isNested()) {
             running.alsoOnEnd(beforeNested.apply(session, running.statement()));

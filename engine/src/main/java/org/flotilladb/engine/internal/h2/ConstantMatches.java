@@ -40,7 +40,7 @@ public final class ConstantMatches {
     /**
      * Rehearses the matches of constants, before H2 parses the text.
      *
-     * @throws DbException if the statement is cancelled. H2 reports other errors when it gets the statement
+     * @throws DbException if the statement is cancelled or refused. H2 reports other errors when it gets the statement
      */
     public static ConstantMatches rehearse(JdbcConnection h2, String sql) {
         try {
@@ -65,6 +65,10 @@ public final class ConstantMatches {
                         CancellableMatch.rehearse(session, match);
                     }
                 });
+                if (match instanceof RegexpFunction function
+                        && function.getName().equals("REGEXP_REPLACE")) {
+                    RegexpMatch.refuseIfFolded(session, operands(match));
+                }
             }
         }
         return ofParameters.isEmpty() ? NONE : new ConstantMatches(ofParameters);

@@ -6,6 +6,8 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
 import org.h2.command.Parser;
+import org.h2.command.Prepared;
+import org.h2.engine.Database;
 import org.h2.engine.Mode;
 import org.h2.engine.Mode.ModeEnum;
 import org.h2.engine.SessionLocal;
@@ -21,7 +23,11 @@ import org.h2.util.HasSQL;
 public final class DefinitionModes {
     private static final Map<ModeEnum, Mode> LITERAL = new EnumMap<>(ModeEnum.class);
 
+    /** H2 refuses TINYINT and BLOB in this mode. Hibernate needs them for enums and large objects, because it has H2's dialect. */
+    private static final Mode POSTGRESQL = copy(Mode.getInstance(ModeEnum.PostgreSQL.name()));
+
     static {
+        POSTGRESQL.disallowedTypes = Set.of("NUMBER", "VARCHAR_IGNORECASE");
         for (ModeEnum name : ModeEnum.values()) {
             Mode mode = copy(Mode.getInstance(name.name()));
             mode.dateIsTimestamp0 = false;
@@ -44,9 +50,24 @@ public final class DefinitionModes {
         return LITERAL.get(mode.getEnum());
     }
 
-    /** Returns H2's own mode, also for a {@link #literal} one. */
+    /** Returns the mode of this name in which sessions run, also for a {@link #literal} one. */
     public static Mode original(Mode mode) {
-        return Mode.getInstance(mode.getName());
+        return mode.getEnum() == ModeEnum.PostgreSQL ? POSTGRESQL : Mode.getInstance(mode.getName());
+    }
+
+    /** Called after H2 has set a mode by its name. */
+    public static void useOriginal(Database database) {
+        database.setMode(original(database.getMode()));
+    }
+
+    /** Runs SET MODE. As in H2, each user may set the present mode. */
+    static long run(Prepared set) {
+        Database database = set.getSession().getDatabase();
+        if (!database.getMode().getName().equalsIgnoreCase((String) H2Fields.SETTING_TEXT.get(set))) {
+            set.update();
+            useOriginal(database);
+        }
+        return 0;
     }
 
     /**

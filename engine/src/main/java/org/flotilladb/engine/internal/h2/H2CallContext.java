@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.h2;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.h2.command.CommandInterface;
+import org.h2.command.Parser;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterDomain;
 import org.h2.command.ddl.AlterSequence;
@@ -25,7 +26,7 @@ import org.h2.schema.Sequence;
 import org.h2.table.Column;
 
 /**
- * Tells the tables on whose behalf H2 calls them, from the statements that the thread runs ({@link RunningCommand}). Three questions
+ * Tells the tables on whose behalf H2 calls them, from the statements that the thread runs ({@link RunningCommand}). Some questions
  * concern work that is no statement, and need the call stack. Stateless.
  */
 public final class H2CallContext {
@@ -60,6 +61,13 @@ public final class H2CallContext {
     /** A Java function runs. H2 calls a deterministic one with constant arguments while it parses a statement, so no command shows this. */
     public static boolean runsFunction() {
         return isCalledBy(frame -> frame.getDeclaringClass() == FunctionAlias.JavaMethod.class);
+    }
+
+    /** The parser looks for a function of users. Asked by the maps of H2, a few calls below it. */
+    static boolean searchesFunction() {
+        return STACK.walk(frames -> frames.limit(8)
+                .anyMatch(frame -> frame.getDeclaringClass() == Parser.class
+                        && frame.getMethodName().equals("findUserDefinedFunctionWithinPath")));
     }
 
     /** The search ends at the driver, because the stack of an application is deep. The name of a method costs more than its class. */

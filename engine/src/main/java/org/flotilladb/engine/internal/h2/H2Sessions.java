@@ -4,6 +4,7 @@ import java.lang.invoke.VarHandle;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import org.h2.mvstore.db.MVTable;
 import org.h2.schema.Sequence;
 import org.h2.store.LobStorageInterface;
 import org.h2.table.Table;
+import org.h2.util.DateTimeUtils;
 import org.h2.value.Value;
 
 /** The private state of H2's sessions, databases and sequences. Stateless. */
@@ -75,6 +77,11 @@ public final class H2Sessions {
     public static void continueTransaction(JdbcConnection from, JdbcConnection to) {
         H2Fields.TRANSACTION_TIME.set(to.getSession(), H2Fields.TRANSACTION_TIME.get(from.getSession()));
         H2Fields.NEXT_SAVEPOINT.set(to, H2Fields.NEXT_SAVEPOINT.get(from));
+    }
+
+    /** Sets CURRENT_TIMESTAMP until the end of the next command or transaction. */
+    public static void setTime(SessionLocal session, Instant time) {
+        H2Fields.TRANSACTION_TIME.set(session, DateTimeUtils.currentTimestamp(session.currentTimeZone(), time));
     }
 
     /** Lets RAND() continue the numbers of its seed. */

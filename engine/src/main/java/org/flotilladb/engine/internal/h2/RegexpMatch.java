@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -8,6 +9,7 @@ import java.util.regex.PatternSyntaxException;
 import org.h2.api.ErrorCode;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
 import org.h2.expression.function.RegexpFunction;
 import org.h2.message.DbException;
 import org.h2.value.Value;
@@ -17,6 +19,12 @@ import org.h2.value.ValueVarchar;
 
 /** REGEXP_LIKE, REGEXP_REPLACE and REGEXP_SUBSTR, with the arguments, modes and errors of H2. */
 final class RegexpMatch extends CancellableMatch {
+
+    /**
+     * Hibernate takes the quotes off a string of JSON with this pattern and {@code $1}. It has H2's dialect in each mode, so that call keeps
+     * its meaning of REGULAR. In a mode with {@code \1}, each string would become {@code $1}.
+     */
+    private static final String QUOTED = "^\"(.*)\"$";
 
     private final String name;
 
@@ -65,7 +73,7 @@ final class RegexpMatch extends CancellableMatch {
     }
 
     private Value replace(SessionLocal session, Value[] arguments) {
-        Mode mode = session.getMode();
+        Mode mode = isOfHibernate(arguments) ? Mode.getRegular() : session.getMode();
         boolean isOracle = mode.getEnum() == Mode.ModeEnum.Oracle;
         boolean isPostgres = mode.getEnum() == Mode.ModeEnum.PostgreSQL;
         if (!isOracle && arguments.length > 4) {
@@ -93,6 +101,23 @@ final class RegexpMatch extends CancellableMatch {
             return ValueVarchar.get(matcher.appendTail(result).toString(), session);
         } catch (StringIndexOutOfBoundsException | IllegalArgumentException e) {
             throw DbException.get(ErrorCode.LIKE_ESCAPE_ERROR_1, e, replacement);
+        }
+    }
+
+    private static boolean isOfHibernate(Value[] arguments) {
+        return arguments.length == 3 && QUOTED.equals(text(arguments, 1)) && "$1".equals(text(arguments, 2));
+    }
+
+    /** Throws if H2 would compute Hibernate's call in its own way, because all its operands are constants. */
+    static void refuseIfFolded(SessionLocal session, List<Expression> operands) {
+        if (session.getMode().regexpReplaceBackslashReferences
+                && operands.stream().allMatch(Expression::isConstant)
+                && isOfHibernate(
+                        operands.stream().map(each -> each.getValue(session)).toArray(Value[]::new))) {
+            throw DbException.fromUser(
+                    "0A000",
+                    "The mode " + session.getMode().getName()
+                            + " cannot read a string of constant JSON with $1: pass the JSON as a parameter, or write \\1.");
         }
     }
 

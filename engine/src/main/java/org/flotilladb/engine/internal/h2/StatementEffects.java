@@ -46,7 +46,8 @@ public final class StatementEffects {
             CSVWriteFunction.class,
             FileFunction.class,
             LinkSchemaFunction.class);
-    private static final Set<String> LAST_VALUES = Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY");
+    private static final Set<String> LAST_VALUES =
+            Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY", "IDENTITY", "IDENTITY_VAL_LOCAL");
 
     private static final Set<String> HISTORY_FUNCTIONS =
             Set.of("FLOTILLA_AS_OF", "FLOTILLA_CHANGES", "FLOTILLA_CHANGE_PAGE", "FLOTILLA_POSITION");
@@ -158,8 +159,13 @@ public final class StatementEffects {
 
     /** The expression of a generated column is its default. */
     private static List<Expression> expressionsOfInsert(Column column) {
+        return expressionsOf(column, true);
+    }
+
+    /** Returns the constraints of the domains of a column, and perhaps its default, which may be null. */
+    static List<Expression> expressionsOf(Column column, boolean withDefault) {
         List<Expression> all = new ArrayList<>();
-        all.add(column.getEffectiveDefaultExpression());
+        all.add(withDefault ? column.getEffectiveDefaultExpression() : null);
         for (Domain domain = column.getDomain(); domain != null; domain = domain.getDomain()) {
             if (domain.getConstraints() != null) {
                 domain.getConstraints().forEach(constraint -> all.add(constraint.getExpression()));

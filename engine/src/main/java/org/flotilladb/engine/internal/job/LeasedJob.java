@@ -170,6 +170,10 @@ public final class LeasedJob implements OwnedJob {
         commits.incrementAndGet();
     }
 
+    public long startedMs(KeyTransaction transaction) {
+        return owned(transaction).startedMs();
+    }
+
     private JobRecord owned(KeyTransaction transaction) {
         JobRecord record = store.get(transaction, id);
         if (record != null && record.state() == State.CANCELLED) {

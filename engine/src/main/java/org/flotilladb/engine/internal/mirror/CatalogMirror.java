@@ -7,7 +7,9 @@ import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.CommandListener;
+import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.h2.ViewRights;
@@ -27,6 +29,7 @@ import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.schema.Sequence;
 import org.h2.table.Table;
+import org.h2.util.Utils;
 
 /**
  * An in-memory database of H2 that shows the catalog at one version. H2 builds it from the rows of its catalog table
@@ -46,6 +49,7 @@ public final class CatalogMirror extends MirrorContext {
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
     private final CommandListener commands = new CommandListener(
+            () -> observer().statementBegins(),
             (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement),
             HistoryTable::install,
             (session, isPart) -> state(session).definitionFailed(isPart));
@@ -53,6 +57,7 @@ public final class CatalogMirror extends MirrorContext {
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;
     private MirrorCatalog catalog;
+    private DatabaseSettings firstSettings;
 
     /** Whether the mirror serves one DDL statement, whose thread alone uses this field. */
     private boolean isPrivate;
@@ -78,6 +83,12 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeper = mirror.connect(user, Map.of());
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
+            // H2 has applied the settings of the URL.
+            DefinitionModes.useOriginal(mirror.database());
+            CaseFunctions.allowOverride(
+                    mirror.database(),
+                    Utils.parseBoolean(owner.settings().get("BUILTIN_ALIAS_OVERRIDE"), false, false));
+            mirror.firstSettings = DatabaseSettings.of(mirror.database());
             owner.checkNotReplaced(mirror.catalogVersion().number());
             ViewRights.enforce(mirror.database());
             InvalidViews.nameColumns(mirror.database());
@@ -127,9 +138,11 @@ public final class CatalogMirror extends MirrorContext {
         url.append(";DB_CLOSE_ON_EXIT=FALSE");
         owner.settings().forEach((key, value) -> {
             // H2 would take the literal mode of a running ALTER TABLE for another one, and replace it.
-            if (!(complete()
+            boolean isSameMode = complete()
                     && key.equals("MODE")
-                    && database().getMode().getName().equalsIgnoreCase(value))) {
+                    && database().getMode().getName().equalsIgnoreCase(value);
+            // A recorded value must not undo a SET.
+            if (!isSameMode && !(complete() && owner.isImplied(key))) {
                 append(url, key, value);
             }
         });
@@ -175,6 +188,11 @@ public final class CatalogMirror extends MirrorContext {
 
     void setPrivate(boolean servesOneStatement) {
         isPrivate = servesOneStatement;
+    }
+
+    /** Returns the settings before any SET. */
+    DatabaseSettings firstSettings() {
+        return firstSettings;
     }
 
     public MirrorCatalog catalog() {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
@@ -28,7 +29,7 @@ public record DatabaseSettings(
                 database.getDefaultNullOrdering(),
                 database.getReferentialIntegrity(),
                 database.getOptimizeReuseResults(),
-                database.isAllowBuiltinAliasOverride(),
+                CaseFunctions.allowsOverride(database),
                 database.getMaxOperationMemory(),
                 database.getQueryStatistics());
     }
@@ -40,7 +41,7 @@ public record DatabaseSettings(
         database.setDefaultNullOrdering(nullOrdering);
         database.setReferentialIntegrity(referentialIntegrity);
         database.setOptimizeReuseResults(reusesResults);
-        database.setAllowBuiltinAliasOverride(overridesFunctions);
+        CaseFunctions.allowOverride(database, overridesFunctions);
         database.setMaxOperationMemory(maxOperationMemory);
         if (database.getQueryStatistics() != queryStatistics) {
             database.setQueryStatistics(queryStatistics);
@@ -54,7 +55,15 @@ public record DatabaseSettings(
         if (old == null || next == null) {
             return;
         }
-        of(old).applyTo(next);
+        DatabaseSettings kept = of(old);
+        kept.applyTo(next);
+        // The next mirror may be the first that has recorded settings.
+        if (kept.mode.equals(from.firstSettings().mode) && !kept.mode.equals(to.firstSettings().mode)) {
+            next.setMode(to.firstSettings().mode);
+        }
+        if (kept.nullOrdering == from.firstSettings().nullOrdering) {
+            next.setDefaultNullOrdering(to.firstSettings().nullOrdering);
+        }
         SessionLocal keeper = to.keeper();
         for (Schema schema : old.getAllSchemas()) {
             Schema same = next.findSchema(schema.getName());

@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -58,7 +57,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final PastDatabases past = new PastDatabases(this);
     private final AutonomousTransactions transactions;
     private final String name;
-    private final RecordedSettings recordedSettings;
+    private final Map<String, String> urlSettings;
     private final SessionFactory sessionFactory;
     private final long id;
     private final TableStatistics statistics = new TableStatistics(this);
@@ -78,8 +77,10 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** The last known value of DB_CLOSE_DELAY in the catalog, or null. */
     private volatile Integer closeDelay;
 
-    /** Those of the URL. The first mirror may add recorded ones. */
+    /** Those of the URL, and the recorded ones that it omits. */
     private volatile Map<String, String> settings;
+
+    private volatile RecordedSettings recordedSettings;
 
     private volatile CatalogMirror mirror;
     private volatile boolean closed;
@@ -113,8 +114,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.sessionFactory = sessionFactory;
         try {
             this.id = transactions.run(transaction -> findOrCreate(transaction, name, ifExists));
-            this.recordedSettings =
-                    RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
+            this.recordedSettings = readRecord();
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         }
@@ -122,7 +122,8 @@ public final class FlotillaDatabase implements SqlDatabase {
             throw DbException.get(ErrorCode.DATABASE_NOT_FOUND_WITH_IF_EXISTS_1, name)
                     .getSQLException();
         }
-        this.settings = recordedSettings.completingKeyFormat(settings);
+        this.urlSettings = settings;
+        this.settings = recordedSettings.completing(settings);
         this.tableResources = new TableResources(transactions, id, statistics.tables());
         this.orderedValues = new OrderedValues(transactions, id);
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
@@ -268,8 +269,18 @@ public final class FlotillaDatabase implements SqlDatabase {
         return known == null ? null : OpenSettings.conflict(url, settings, known.database());
     }
 
+    /** Whether the value of a setting is not that of the URL, but of the record. */
+    boolean isImplied(String setting) {
+        return !urlSettings.containsKey(setting);
+    }
+
     RecordedSettings recordedSettings() {
         return recordedSettings;
+    }
+
+    /** Called when this process records its own settings. */
+    void records(RecordedSettings own) {
+        recordedSettings = own;
     }
 
     public TableResources tableResources() {
@@ -383,6 +394,9 @@ public final class FlotillaDatabase implements SqlDatabase {
                 if (known != null && known.complete()) {
                     unusedValues.putAll(known.sequences().takeUnused(known == from ? 1 : 0));
                 }
+                if (known != null && (known.catalog().isEmpty() || !recordedSettings.isTranslated())) {
+                    adoptLateRecord();
+                }
                 CatalogMirror newest = known == null ? openFirstMirror(user) : openMirror(user, unusedValues);
                 if (known == null && keySpace().isOfThisProcess() && IndexRebuild.runIfNeeded(newest)) {
                     newest.close();
@@ -403,19 +417,27 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
     }
 
-    /**
-     * Opens a mirror with the settings of the URL. Adds those of the database only if some definitions need them and none
-     * suffers, so a URL that loads everything keeps its meaning.
-     */
+    /** Takes the settings that another process has recorded since this one has opened the empty database. */
+    private void adoptLateRecord() {
+        RecordedSettings newest = readRecord();
+        if (!newest.equals(recordedSettings)) {
+            recordedSettings = newest;
+            settings = newest.withoutNames().completing(settings);
+        }
+    }
+
+    private RecordedSettings readRecord() {
+        return RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
+    }
+
+    /** A database without a record gets names in lower case if some definitions need them and none suffers. */
     private CatalogMirror openFirstMirror(SessionUser user) throws SQLException {
         CatalogMirror first = openMirror(user, Map.of());
-        for (RecordedSettings recorded : List.of(recordedSettings, RecordedSettings.LOWER_CASE)) {
-            Map<String, String> before = settings;
-            Set<Integer> misfits = first.catalog().misfits();
-            if (misfits.isEmpty() || recorded.completing(before).equals(before)) {
-                continue;
-            }
-            settings = recorded.completing(before);
+        Map<String, String> before = settings;
+        Set<Integer> misfits = first.catalog().misfits();
+        if (!misfits.isEmpty()
+                && !RecordedSettings.LOWER_CASE.completing(before).equals(before)) {
+            settings = RecordedSettings.LOWER_CASE.completing(before);
             CatalogMirror discarded = first;
             try {
                 CatalogMirror other = openMirror(user, Map.of());

@@ -23,6 +23,7 @@ import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.earlier.DuplicateNames;
 import org.flotilladb.engine.internal.earlier.EarlierSyntax;
+import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
 import org.flotilladb.engine.internal.h2.ViewRights;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -152,6 +153,7 @@ public final class MirrorCatalog {
     private DefinitionLoader newLoader(Database database) {
         H2ClassNames.install(database);
         builtIns.accept(database);
+        CaseFunctions.install(database);
         RecordedSettings recorded = mirror.owner().recordedSettings();
         return new DefinitionLoader(
                 database,
@@ -220,15 +222,15 @@ public final class MirrorCatalog {
                     CatalogRow.encode(each.id(), each.type(), each.sql()));
         }
         if (wasEmpty && !isEmpty()) {
-            transaction.put(
-                    CatalogKeys.settings(mirror.databaseId()),
-                    RecordedSettings.of(mirror.owner().settings(), mirror.database())
-                            .toBytes());
+            RecordedSettings own = RecordedSettings.of(mirror.owner().settings(), mirror.database());
+            transaction.put(CatalogKeys.settings(mirror.databaseId()), own.toBytes());
+            mirror.owner().records(own);
         }
         if (hasOrphans
                 || !rewritten.isEmpty()
                 || unloaded.size() != unloadedBefore
                 || change.concernsUnloaded()
+                || change.outdatesQueries()
                 || ViewRights.needNewMirror(mirror.database())) {
             mirror.retire();
         }

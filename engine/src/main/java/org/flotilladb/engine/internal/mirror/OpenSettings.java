@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.mirror;
 
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.h2.engine.Database;
 import org.h2.engine.Setting;
 
@@ -40,7 +41,7 @@ final class OpenSettings {
             case "OPTIMIZE_REUSE_RESULTS" -> String.valueOf(database.getOptimizeReuseResults());
             case "IGNORE_CATALOGS" -> String.valueOf(database.getIgnoreCatalogs());
             case "REFERENTIAL_INTEGRITY" -> String.valueOf(database.getReferentialIntegrity());
-            case "BUILTIN_ALIAS_OVERRIDE" -> String.valueOf(database.isAllowBuiltinAliasOverride());
+            case "BUILTIN_ALIAS_OVERRIDE" -> String.valueOf(CaseFunctions.allowsOverride(database));
             case "QUERY_STATISTICS" -> String.valueOf(database.getQueryStatistics());
             case "ALLOW_LITERALS" -> List.of("NONE", "NUMBERS", "ALL").get(database.getAllowLiterals());
             case "COLLATION" -> {

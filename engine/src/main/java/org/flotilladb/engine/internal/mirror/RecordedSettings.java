@@ -23,17 +23,12 @@ record RecordedSettings(Map<String, String> values, boolean isTranslated) {
     private static final String NULL_ORDERING = "DEFAULT_NULL_ORDERING";
     private static final String TO_LOWER = "DATABASE_TO_LOWER";
     private static final String TO_UPPER = "DATABASE_TO_UPPER";
+    private static final String ANY_CASE = "CASE_INSENSITIVE_IDENTIFIERS";
     private static final String ZERO_BASED_ENUMS = "ZERO_BASED_ENUMS";
 
     /** Other settings of H2 can run code, and any client of the database can write the record. */
-    private static final Set<String> KEYS = Set.of(
-            MODE,
-            NULL_ORDERING,
-            TO_LOWER,
-            TO_UPPER,
-            ZERO_BASED_ENUMS,
-            "CASE_INSENSITIVE_IDENTIFIERS",
-            "DEFAULT_ESCAPE");
+    private static final Set<String> KEYS =
+            Set.of(MODE, NULL_ORDERING, TO_LOWER, TO_UPPER, ZERO_BASED_ENUMS, ANY_CASE, "DEFAULT_ESCAPE");
 
     /** What a database of an earlier release may need, which has no record. */
     static final RecordedSettings LOWER_CASE = new RecordedSettings(Map.of(TO_LOWER, "TRUE"), false);
@@ -103,10 +98,10 @@ record RecordedSettings(Map<String, String> values, boolean isTranslated) {
         return all;
     }
 
-    /** Adds the setting that the numbers in stored expressions depend on. All definitions would load without it. */
-    Map<String, String> completingKeyFormat(Map<String, String> url) {
-        Map<String, String> all = new TreeMap<>(url);
-        all.computeIfAbsent(ZERO_BASED_ENUMS, values::get);
-        return all;
+    /** Without the settings for names, which cannot change while the process has sessions. */
+    RecordedSettings withoutNames() {
+        Map<String, String> others = new TreeMap<>(values);
+        others.keySet().removeAll(Set.of(TO_LOWER, TO_UPPER, ANY_CASE));
+        return new RecordedSettings(others, isTranslated);
     }
 }

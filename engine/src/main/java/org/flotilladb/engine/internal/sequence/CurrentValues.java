@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.sequence;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
@@ -10,6 +11,7 @@ import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
+import org.h2.value.ValueNull;
 
 /**
  * Copies the values of CURRVAL to another mirror or process. H2 stores them by its sequence objects, of which each mirror has its
@@ -53,9 +55,12 @@ public final class CurrentValues {
         });
     }
 
+    /** The session keeps its values of other sequences. */
     public static void read(RowReader in, SessionLocal to, SequenceBlocks sequences) {
-        to.setLastIdentity(TypedValues.read(in, to, null));
-        WeakHashMap<Sequence, Value> values = new WeakHashMap<>();
+        Value identity = TypedValues.read(in, to, null);
+        to.setLastIdentity(identity == ValueNull.INSTANCE ? to.getLastIdentity() : identity);
+        WeakHashMap<Sequence, Value> values =
+                new WeakHashMap<>(Objects.requireNonNullElse(H2Sessions.currentSequenceValues(to), Map.of()));
         for (int left = in.count(); left > 0; left--) {
             Sequence same = sequences.byId((int) in.number());
             String name = in.text();

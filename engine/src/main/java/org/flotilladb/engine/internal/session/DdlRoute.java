@@ -89,7 +89,7 @@ final class DdlRoute {
         try {
             returnUnusedValues();
             if (isJob) {
-                return changes.run(sql, h2, statement.hasEffects());
+                return changes.run(sql, h2);
             }
             if (awaited != 0) {
                 changes.await(awaited, h2);

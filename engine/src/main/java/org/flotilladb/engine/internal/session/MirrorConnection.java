@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
@@ -316,6 +317,10 @@ final class MirrorConnection {
      * @return whether it has moved
      */
     boolean leaveSpoiledMirror() throws SQLException {
+        if (CaseFunctions.areMissingIn(session.getDatabase())) {
+            // The application has changed its default locale.
+            mirror.catalogVersion().spoil(List.of());
+        }
         if (!mirror.catalogVersion().isSpoiled()
                 || mirror.closedByH2()
                 || !keepsMirror()

@@ -11,6 +11,7 @@ import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Statements;
 import org.flotilladb.engine.internal.h2.ScriptFile;
+import org.flotilladb.engine.internal.h2.SessionDependence;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
@@ -241,17 +242,16 @@ public final class StatementAnalyzer {
             readsRows = H2Statements.tableQuery(statement) != null;
         }
 
-        // A job would read the past again and later, when an age names another moment, or the moment has left the
-        // history.
+        if (readsRows && CommandTree.any(statement, SessionDependence::usesSeed)) {
+            traits.add(Trait.HAS_EFFECTS);
+        }
         set(
-                Trait.CAN_BE_JOB,
+                Trait.HAS_DRY_RUN,
                 readsRows
                         && (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
                         && statement.getParameters().isEmpty()
-                        && !traits.contains(Trait.READS_SESSION)
-                        && !traits.contains(Trait.READS_HISTORY)
-                        && !traits.contains(Trait.WRITES_IN_QUERY)
-                        && parts.tables.stream().noneMatch(Table::isTemporary));
+                        && !traits.contains(Trait.WRITES_IN_QUERY));
+        set(Trait.CAN_BE_JOB, traits.contains(Trait.HAS_DRY_RUN) && !SessionDependence.of(statement));
     }
 
     private void other(Prepared statement) {

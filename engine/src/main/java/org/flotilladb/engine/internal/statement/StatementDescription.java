@@ -97,7 +97,9 @@ public record StatementDescription(
         /** H2 does not commit after this DDL statement, unless autocommit is on. */
         LEAVES_TRANSACTION_OPEN,
 
-        /** It may need the rows of a table, and another session could run it from its text. */
+        /** It may need the rows of a table, and another session could try it from its text. */
+        HAS_DRY_RUN,
+        /** That session would also compute the same values. */
         CAN_BE_JOB
     }
 

@@ -120,7 +120,7 @@ public abstract class MirrorContext implements SessionMirror {
         return definer.get();
     }
 
-    DdlObserver observer() {
+    protected DdlObserver observer() {
         return observer;
     }
 

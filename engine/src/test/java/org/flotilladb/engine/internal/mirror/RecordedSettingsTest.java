@@ -5,6 +5,8 @@ import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 
 import java.sql.SQLException;
+import java.util.List;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.StoredCatalog;
@@ -37,9 +39,33 @@ class RecordedSettingsTest {
     }
 
     @Test
-    void urlThatLoadsEverythingKeepsItsMeaning() throws SQLException {
-        run(fixture.session("MODE=Oracle"), "CREATE TABLE t (id INT)");
-        check(fixture.session(), MODE, "REGULAR");
+    void urlWithoutSettingsGetsTheResultsOfTheApplication() throws SQLException {
+        SqlSession earlyTool = fixture.session();
+        run(
+                fixture.session("MODE=PostgreSQL", "DEFAULT_NULL_ORDERING=HIGH", "DEFAULT_ESCAPE=!"),
+                "CREATE TABLE t (n INT, code VARCHAR, label VARCHAR GENERATED ALWAYS AS (REGEXP_REPLACE(code, '-', ':')))",
+                "INSERT INTO t (n, code) VALUES (1, 'a-b-c'), (NULL, '%')",
+                "CREATE VIEW least AS SELECT label FROM t ORDER BY n LIMIT 1");
+
+        for (SqlSession tool : List.of(fixture.session(), earlyTool)) {
+            run(tool, "UPDATE t SET n = n + 1");
+            check(tool, "SELECT * FROM least", "a:b-c");
+            check(tool, "SELECT COUNT(*) FROM t WHERE code LIKE '!%'", "1");
+        }
+    }
+
+    @Test
+    void urlAndSetOverruleTheRecordedMode() throws SQLException {
+        SqlSession application = fixture.session("MODE=Oracle");
+        run(application, "CREATE TABLE t (id INT)");
+        check(fixture.session("MODE=REGULAR"), MODE, "REGULAR");
+
+        SqlDatabase process = fixture.process();
+        run(fixture.session(process), "SET MODE REGULAR");
+        run(application, "CREATE TABLE u (id INT)");
+
+        check(fixture.session(process), "SELECT COUNT(*) FROM u WHERE '' IS NULL", "0");
+        check(fixture.session(process), MODE, "REGULAR");
     }
 
     @Test

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.feature.batch.BatchCheckpoint.RowPosition;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.H2Statements;
+import org.flotilladb.engine.internal.h2.SessionDependence;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.job.LeasedJob;
@@ -113,6 +114,9 @@ final class BatchSession implements AutoCloseable {
         refuseIf(
                 CommandTree.any(change, StatementEffects::readsSession),
                 "reads a variable or another value of this session: write the value into the text");
+        refuseIf(
+                change instanceof Update && SessionDependence.isReadByUpdatesOf(table),
+                "changes a table that computes or checks its rows with a value of this session: run it as one statement");
         refuseIf(
                 H2Statements.limit(change) != null || CommandTree.any(change, Rownum.class::isInstance),
                 "limits or numbers its rows, which each batch would do anew: use a condition");
