@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import org.flotilladb.server.cli.common.CliException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -13,6 +12,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.types.TableName;
 
