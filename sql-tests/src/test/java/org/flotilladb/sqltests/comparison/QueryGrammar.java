@@ -9,14 +9,14 @@ import java.util.function.Supplier;
  * Generates queries. All tables, views and queries have the columns {@code id, a, b, s}, so each fits wherever another does. No result
  * depends on the plan: a limit follows a complete order, and no expression fails.
  */
-final class QueryGrammar {
+sealed class QueryGrammar permits JudgedGrammar {
     static final List<String> TABLES = List.of("t1", "t2", "t3");
     static final int TABLE_ROWS = 24;
 
     /** @param cost about how many rows H2 reads if it reuses no result */
     record Rows(String sql, double count, double cost) {}
 
-    private final Random random;
+    final Random random;
     /** The tables and views, followed by the WITH queries that are in scope. */
     private final List<Rows> named;
 
@@ -45,12 +45,12 @@ final class QueryGrammar {
         return choices[random.nextInt(choices.length)];
     }
 
-    private boolean oneIn(int count) {
+    boolean oneIn(int count) {
         return random.nextInt(count) == 0;
     }
 
     /** Half of all choices are the last name, so that a statement often uses it several times. */
-    private Rows source(int depth) {
+    Rows source(int depth) {
         if (depth > 0 && oneIn(5)) {
             Rows query = query(depth - 1);
             return new Rows("(" + query.sql + ")", query.count, query.cost);
@@ -106,7 +106,7 @@ final class QueryGrammar {
     }
 
     /** Returns FROM and WHERE. The aliases of the sources are added to the list. */
-    private Rows from(int depth, List<String> aliases) {
+    Rows from(int depth, List<String> aliases) {
         Rows first = source(depth);
         aliases.add("x" + ++names);
         String sql = " FROM " + first.sql + " " + aliases.get(0);
@@ -131,7 +131,7 @@ final class QueryGrammar {
         return new Rows(sql, count, cost);
     }
 
-    private String joinCondition(String alias, String column, String outer) {
+    String joinCondition(String alias, String column, String outer) {
         String own = alias + "." + column;
         String other = outer + "." + oneOf("id", "a");
         return switch (random.nextInt(9)) {
@@ -167,11 +167,11 @@ final class QueryGrammar {
                 100 * TABLE_ROWS);
     }
 
-    private String any(List<String> aliases) {
+    String any(List<String> aliases) {
         return aliases.get(random.nextInt(aliases.size()));
     }
 
-    private Rows select(String sql, Rows from, double count) {
+    Rows select(String sql, Rows from, double count) {
         return new Rows(sql, count, from.cost + from.count * rowCost);
     }
 
@@ -202,7 +202,6 @@ final class QueryGrammar {
                 key == null ? 1 : Math.min(from.count, TABLE_ROWS));
     }
 
-    /** OFFSET keeps H2 from passing a condition into the query, which would replace its QUALIFY. */
     private Rows window(int depth) {
         List<String> aliases = new ArrayList<>();
         Rows from = from(depth, aliases);
@@ -211,9 +210,14 @@ final class QueryGrammar {
         return select(
                 "SELECT " + x + ".id, " + rank + " a, SUM(" + x + ".b) OVER (PARTITION BY " + x + ".a"
                         + oneOf("", " ORDER BY " + x + ".id") + ") b, " + x + ".s" + from.sql
-                        + (oneIn(3) ? " QUALIFY " + rank + " < " + number(20) + " OFFSET 0 ROWS" : ""),
+                        + (oneIn(3) ? qualify(rank + " < " + number(20)) : ""),
                 from,
                 from.count);
+    }
+
+    /** OFFSET keeps H2, which is the reference here, from replacing QUALIFY with a condition of the outer query. */
+    String qualify(String condition) {
+        return " QUALIFY " + condition + " OFFSET 0 ROWS";
     }
 
     private Rows distinct(int depth) {
@@ -244,7 +248,7 @@ final class QueryGrammar {
         return oneOf("1, 2, 3, 4", "1 DESC, 2, 3, 4", "2, 3, 1, 4", "2 DESC, 1, 3, 4", "4, 3 DESC, 2, 1");
     }
 
-    private String limit(int maxRows) {
+    String limit(int maxRows) {
         return (oneIn(4) ? " OFFSET 1 ROW" : "") + " FETCH FIRST " + (1 + random.nextInt(maxRows)) + " ROWS ONLY";
     }
 
@@ -290,7 +294,7 @@ final class QueryGrammar {
         return new Rows(expression.get(), 1, rowCost * TABLE_ROWS);
     }
 
-    private String number(int bound) {
+    String number(int bound) {
         return hasParameters && oneIn(2) ? "?" : Integer.toString(random.nextInt(bound));
     }
 
@@ -304,7 +308,7 @@ final class QueryGrammar {
         };
     }
 
-    private String comparison(String alias) {
+    String comparison(String alias) {
         return alias + "." + oneOf("id", "a", "b") + oneOf(" = ", " > ", " >= ", " <= ", " <> ") + number(8);
     }
 
@@ -342,12 +346,12 @@ final class QueryGrammar {
         };
     }
 
-    private String scalar(String outer, int depth) {
+    String scalar(String outer, int depth) {
         return subquery(oneOf("COUNT(%s.a)", "MAX(%s.a)", "MIN(%s.id)", "MOD(SUM(%s.a), 9)"), outer, depth);
     }
 
     /** @param outer null if the subquery must not be correlated */
-    private String subquery(String column, String outer, int depth) {
+    String subquery(String column, String outer, int depth) {
         Rows source = source(depth - 1);
         String alias = "x" + ++names;
         double before = rowCost;

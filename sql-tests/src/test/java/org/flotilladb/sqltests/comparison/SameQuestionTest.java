@@ -1,133 +1,138 @@
 package org.flotilladb.sqltests.comparison;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.sqltests.comparison.QueryGrammar.Rows;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Timeout;
 
 /** The same question in another form has the same answer. This needs no other database, so it also sees the faults of H2. */
 @Tag("heavy")
+@Timeout(3600)
 class SameQuestionTest {
-    private static final String LATEST =
-            "SELECT id, a FROM t QUALIFY ROW_NUMBER() OVER (PARTITION BY a ORDER BY id DESC) = 1";
-    private static final String NEWEST =
-            "SELECT id, a FROM t UNION ALL SELECT id + 5000, a FROM t ORDER BY id DESC LIMIT 7";
-    private static final List<String> INNER = List.of(
-            LATEST,
-            NEWEST,
-            "SELECT id, a FROM t QUALIFY RANK() OVER (ORDER BY a) > 1",
-            "SELECT MAX(id) id, a FROM t GROUP BY a QUALIFY RANK() OVER (ORDER BY a) < 3",
-            "SELECT id, CAST(RANK() OVER (ORDER BY a) AS INT) a FROM t",
-            "SELECT id, a FROM t EXCEPT SELECT id, a FROM t WHERE a = 1 ORDER BY id OFFSET 3 ROWS",
-            "SELECT id, a FROM t WHERE a = 0 UNION (" + LATEST + ")",
-            "SELECT id, a FROM (SELECT * FROM t ORDER BY id) WHERE ROWNUM() <= 4",
-            "SELECT id, CAST(ROWNUM() AS INT) a FROM (SELECT * FROM t ORDER BY id LIMIT 9)",
-            "SELECT id, a FROM (" + LATEST + ") WHERE id > 2",
-            "SELECT id, a FROM t WHERE a > 0");
-    private static final List<String> CONDITIONS = List.of(
-            "v.id = %d", "v.a = %d", "v.id > %d", "v.a IN (%d, 1, 2)", "v.id BETWEEN 2 AND %d AND v.a < 3", "TRUE");
+    private static final long SEED = Long.getLong("flotilla.seed", 1);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 1500);
+    private static final int ROUNDS_IN_RUN = 25;
 
-    /** Each has the inner query and a condition. Its last statement has the answer, and the changes are rolled back. */
-    private static final List<String> OUTER = List.of(
-            "SELECT * FROM %s v WHERE %s",
-            "SELECT o.id, v.a FROM t o JOIN %s v ON v.id = o.id WHERE %s",
-            "SELECT o.id, v.a FROM t o LEFT JOIN %s v ON v.id = o.id AND %s",
-            "SELECT v.id, o.a FROM %s v LEFT JOIN t o ON o.id = v.id WHERE o.a = 1 AND %s",
-            "SELECT * FROM t o WHERE EXISTS (SELECT 1 FROM %s v WHERE v.id = o.id AND %s)",
-            "DELETE FROM c WHERE EXISTS (SELECT 1 FROM %s v WHERE v.id = c.id AND %s); TABLE c",
-            "SELECT * FROM OLD TABLE (DELETE FROM c WHERE id IN (SELECT id FROM %s v WHERE %s))",
-            "WITH RECURSIVE r(n, id) AS (SELECT 0, 0 UNION ALL SELECT n + 1, v.id FROM r, %s v WHERE n < 1 AND %s) TABLE r",
-            "SET @n = (SELECT COUNT(*) FROM %s v WHERE %s); SELECT @n",
-            "DROP TABLE IF EXISTS made; CREATE TABLE made AS SELECT * FROM %s v WHERE %s; TABLE made");
+    /** Stands for a view, or for the table with its rows. */
+    private static final String INNER = "<inner>";
 
-    /** The first of these are planned before they run, so the engine may change their joins. */
-    private static final int PLANNED = 6;
-
-    private static Connection open(String url, int rows) throws SQLException {
-        Connection db = DriverManager.getConnection(url);
-        answer(
-                db,
-                "CREATE TABLE t (id INT PRIMARY KEY, a INT) AS SELECT X, MOD(X * X, 7) FROM SYSTEM_RANGE(1, " + rows
-                        + ")");
-        answer(db, "CREATE TABLE c (id INT PRIMARY KEY, a INT) AS TABLE t; ANALYZE");
-        db.setAutoCommit(false);
-        return db;
-    }
-
-    private static List<String> answer(Connection db, String statements) throws SQLException {
-        List<String> rows = new ArrayList<>();
-        for (String sql : statements.split("; ", -1)) {
-            try (Statement statement = db.createStatement()) {
-                ResultSet result = statement.execute(sql) ? statement.getResultSet() : null;
-                while (result != null && result.next()) {
-                    rows.add(result.getString(1) + " "
-                            + result.getString(result.getMetaData().getColumnCount()));
-                }
-            }
-        }
-        db.rollback();
-        return rows.stream().sorted().toList();
-    }
-
-    /** The engine plans only the queries on the larger table. */
-    @ParameterizedTest
-    @ValueSource(ints = {12, 1200})
-    void innerQueryAnswersLikeATableWithItsRows(int rows) throws SQLException {
-        Random random = new Random(Long.getLong("flotilla.seed", 1));
-        try (Connection db = open("jdbc:flotilla:mem:", rows)) {
-            for (String inner : INNER) {
-                answer(db, "DROP TABLE IF EXISTS kept; CREATE TABLE kept AS " + inner);
-                answer(db, "CREATE OR REPLACE VIEW seen AS " + inner);
-                for (int i = 0; i < Integer.getInteger("flotilla.statements", rows > 100 ? 1 : 10); i++) {
-                    String outer = OUTER.get(rows > 100 ? random.nextInt(PLANNED) : i % OUTER.size());
-                    String condition =
-                            CONDITIONS.get(random.nextInt(CONDITIONS.size())).formatted(random.nextInt(8));
-                    String sql = outer.formatted(random.nextBoolean() ? "seen" : "(" + inner + ")", condition);
-                    List<String> right = answer(db, outer.formatted("kept", condition));
-                    // The second run has the plan of the first.
-                    assertEquals(List.of(right, right), List.of(answer(db, sql), answer(db, sql)), inner + ": " + sql);
-                }
-            }
+    /** @param plain the form that leaves the database the fewest choices */
+    private record Forms(List<String> plain, List<String> other) {
+        Forms withoutParameters() {
+            return new Forms(literal(plain), literal(other));
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"1 = 0", "c.id = t.id AND 1 = 0", "c.id = t.id AND t.a = 1", "c.id = t.id AND @unset = 1"})
-    void mergeInsertsEachRowWithoutAMatch(String on) throws SQLException {
-        try (Connection db = open("jdbc:flotilla:mem:", 12)) {
-            List<String> unmatched =
-                    answer(db, "SELECT id + 100, a FROM t WHERE NOT EXISTS (SELECT 1 FROM c WHERE " + on + ")");
-            assertEquals(unmatched, answer(db, merge(on) + "; SELECT * FROM c WHERE id > 100"));
-            for (int run = 0; run < 2; run++) {
-                assertEquals(unmatched, answer(db, "SELECT * FROM FINAL TABLE (" + merge(on) + ")"));
-            }
-        }
+    @AfterEach
+    void removeProbe() {
+        ShortcutProbe.uninstall();
     }
 
-    private static String merge(String on) {
-        return "MERGE INTO c USING t ON " + on + " WHEN NOT MATCHED THEN INSERT VALUES (t.id + 100, t.a)";
-    }
-
-    /** If this fails, that correction can go. */
     @Test
-    void h2NeedsEachCorrection() throws SQLException {
-        try (Connection h2 = open("jdbc:h2:mem:", 12)) {
-            for (String inner : List.of(LATEST, NEWEST)) {
-                String query = "SELECT * FROM (" + inner + ") WHERE ";
-                assertNotEquals(answer(h2, query + "id + 0 = 5"), answer(h2, query + "id = 5"), inner);
+    void eachFormOfAQuestionHasTheSameAnswer() throws SQLException {
+        Verdicts verdicts = new Verdicts();
+        for (long seed = SEED; verdicts.needMore(STATEMENTS); seed++) {
+            Random random = JudgedDatabase.begin(seed);
+            JudgedGrammar grammar = new JudgedGrammar(random, JudgedGrammar.tables(), false);
+            try (JudgedDatabase db = new JudgedDatabase("jdbc:flotilla:mem:")) {
+                db.define(JudgedGrammar.schema(random));
+                for (int round = 0; round < ROUNDS_IN_RUN; round++) {
+                    Rows view = grammar.cheapQuery(random.nextInt(2));
+                    db.define(List.of("CREATE VIEW v" + round + " AS " + view.sql()));
+                    for (Forms forms : List.of(
+                            viewAndTable(random, "v" + round, view).withoutParameters(),
+                            outerAndStoredCondition(grammar).withoutParameters(),
+                            outerAndStoredCondition(grammar).withoutParameters(),
+                            mergeAndItsSteps(grammar).withoutParameters(),
+                            partsAndWhole(grammar).withoutParameters(),
+                            parametersAndLiterals(grammar))) {
+                        List<String> script = new ArrayList<>(forms.plain);
+                        script.add("ROLLBACK");
+                        script.addAll(forms.other);
+                        verdicts.compare(seed, db, script, db.answer(forms.plain), db.answer(forms.other));
+                    }
+                }
+                verdicts.count(db);
             }
-            assertEquals(List.of(), answer(h2, merge("1 = 0") + "; SELECT * FROM c WHERE id > 100"));
         }
+        verdicts.assertNoDifference();
+    }
+
+    private static List<String> literal(List<String> script) {
+        return script.stream().map(JudgedDatabase::withLiterals).toList();
+    }
+
+    private static Forms viewAndTable(Random random, String name, Rows view) {
+        List<Rows> named = new ArrayList<>(JudgedGrammar.tables());
+        named.add(new Rows(INNER, view.count(), view.cost()));
+        List<String> outer;
+        do {
+            JudgedGrammar grammar = new JudgedGrammar(random, named, false);
+            outer = grammar.oneIn(4)
+                    ? List.of(grammar.change("t1"), "TABLE t1")
+                    : List.of(grammar.cheapQuery(1).sql());
+        } while (!outer.getFirst().contains(INNER));
+        return new Forms(
+                Stream.concat(
+                                Stream.of("INSERT INTO kept TABLE " + name),
+                                outer.stream().map(sql -> sql.replace(INNER, "kept")))
+                        .toList(),
+                outer.stream().map(sql -> sql.replace(INNER, name)).toList());
+    }
+
+    private static Forms outerAndStoredCondition(JudgedGrammar grammar) {
+        String inner = grammar.cheapQuery(1).sql();
+        String outer = grammar.oneOf(
+                        "SELECT * FROM <inner> x WHERE ",
+                        "SELECT * FROM t1 o JOIN <inner> x ON x.id = o.id WHERE ",
+                        "SELECT * FROM t2 o LEFT JOIN <inner> x ON x.a = o.a AND ")
+                + (grammar.oneIn(2) ? grammar.comparison("x") : grammar.condition("x", 0));
+        return new Forms(
+                List.of("INSERT INTO kept " + inner, outer.replace(INNER, "kept")),
+                List.of(
+                        grammar.oneIn(3)
+                                ? "WITH w AS (" + inner + ") " + outer.replace(INNER, "w")
+                                : outer.replace(INNER, "(" + inner + ")")));
+    }
+
+    private static Forms parametersAndLiterals(JudgedGrammar grammar) {
+        String table = grammar.any(QueryGrammar.TABLES);
+        List<String> script = switch (grammar.random.nextInt(6)) {
+            case 0 -> List.of(grammar.cheapQuery(2).sql());
+            case 1 -> List.of(grammar.oneIn(2) ? grammar.merge(table).sql() : grammar.change(table), "TABLE " + table);
+            default -> List.of(grammar.withConstants());
+        };
+        return new Forms(literal(script), script);
+    }
+
+    private static Forms mergeAndItsSteps(JudgedGrammar grammar) {
+        String table = grammar.any(QueryGrammar.TABLES);
+        JudgedGrammar.Merge merge = grammar.merge(table);
+        List<String> steps = new ArrayList<>(merge.steps());
+        steps.add("TABLE " + table);
+        return new Forms(steps, List.of(merge.sql(), "TABLE " + table));
+    }
+
+    /** For each row, a condition is true, false or unknown. */
+    private static Forms partsAndWhole(JudgedGrammar grammar) {
+        String whole = "SELECT * FROM "
+                + grammar.oneOf(
+                        grammar.any(QueryGrammar.TABLES) + " x",
+                        "(" + grammar.cheapQuery(0).sql() + ") x",
+                        "t1 o " + grammar.oneOf("", "LEFT ", "RIGHT ") + "JOIN t2 x ON "
+                                + grammar.joinCondition("x", "id", "o"));
+        String condition = grammar.cheapCondition();
+        return new Forms(
+                List.of(whole),
+                Stream.of("%s", "NOT (%s)", "(%s) IS NULL")
+                        .map(part -> whole + " WHERE " + part.formatted(condition))
+                        .toList());
     }
 }
