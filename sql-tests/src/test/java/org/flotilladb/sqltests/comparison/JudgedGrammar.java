@@ -65,8 +65,14 @@ final class JudgedGrammar extends QueryGrammar {
             case 2, 3, 4, 5 -> ofDerivedTable(depth);
             case 6 -> ofOneTable(any(TABLES));
             case 7 -> nestedJoin();
-            default -> super.query(depth);
+            default -> usual(depth);
         };
+    }
+
+    /** H2 accepts no WITH in the parentheses of a set operation. */
+    private Rows usual(int depth) {
+        Rows query = super.query(depth);
+        return query.sql().startsWith("WITH") ? new Rows("SELECT * FROM (" + query.sql() + ") w", query.count(), query.cost()) : query;
     }
 
     @Override
@@ -84,8 +90,8 @@ final class JudgedGrammar extends QueryGrammar {
     }
 
     private Rows limitedSetOperation(int depth) {
-        Rows left = super.query(depth - 1);
-        Rows right = super.query(depth - 1);
+        Rows left = usual(depth - 1);
+        Rows right = usual(depth - 1);
         return new Rows(
                 "(" + left.sql() + ") " + oneOf("UNION ALL", "UNION", "EXCEPT", "INTERSECT") + " (" + right.sql()
                         + ") ORDER BY " + order() + limit(12),

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 
 /**
  * Generated statements of standard SQL have the results that PostgreSQL gives them. {@code .ci/campaign standard} starts its server.
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @Tag("heavy")
 @Timeout(3600)
-@EnabledIfSystemProperty(named = "flotilla.postgres.url", matches = ".+")
+@EnabledIfEnvironmentVariable(named = "FLOTILLA_POSTGRES_URL", matches = ".+")
 class PostgresComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
     private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 3000);
@@ -34,7 +34,7 @@ class PostgresComparisonTest {
     void standardStatementsHaveTheResultsOfPostgres() throws SQLException {
         Verdicts verdicts = new Verdicts();
         for (long seed = SEED; verdicts.needMore(STATEMENTS); seed++) {
-            try (JudgedDatabase postgres = new JudgedDatabase(System.getProperty("flotilla.postgres.url"));
+            try (JudgedDatabase postgres = new JudgedDatabase(System.getenv("FLOTILLA_POSTGRES_URL"));
                     JudgedDatabase ours = new JudgedDatabase("jdbc:flotilla:mem:;DEFAULT_NULL_ORDERING=HIGH")) {
                 // The tables end with the session, and no table of the server is touched.
                 postgres.define(List.of("SET search_path = pg_temp", "SET jit = off"));

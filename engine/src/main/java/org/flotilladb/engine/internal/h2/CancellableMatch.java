@@ -29,7 +29,7 @@ public abstract sealed class CancellableMatch extends ReplacedExpression permits
         return part instanceof RegexpFunction || (part instanceof CompareLike like && !LikeMatch.isQuickInH2(like));
     }
 
-    private static Expression of(Expression part) {
+    static Expression of(Expression part) {
         if (!replaces(part)) {
             return part;
         }
@@ -42,45 +42,6 @@ public abstract sealed class CancellableMatch extends ReplacedExpression permits
             LikeMatch.rehearse(session, like);
         } else {
             new RegexpMatch((RegexpFunction) match).getValue(session);
-        }
-    }
-
-    /** Replaces the matches within a planned statement or expression. */
-    public static void install(Object root) {
-        CommandTree.replace(root, owner -> !(owner instanceof CancellableMatch), CancellableMatch::of);
-    }
-
-    /** Replaces the matches in the checks, defaults and generated columns of a table and its domains. */
-    public static void installIn(Table table) {
-        List<Constraint> constraints = new ArrayList<>();
-        table.getConstraints().forEach(constraints::add);
-        for (Column column : table.getColumns()) {
-            installInDefaults(column);
-            for (Domain domain = column.getDomain(); domain != null; domain = domain.getDomain()) {
-                installInDefaults(domain);
-                if (domain.getConstraints() != null) {
-                    constraints.addAll(domain.getConstraints());
-                }
-            }
-        }
-        for (Constraint constraint : constraints) {
-            if (constraint instanceof ConstraintCheck || constraint instanceof ConstraintDomain) {
-                installIn(constraint, H2Fields.CHECKED_EXPRESSION);
-            }
-        }
-    }
-
-    private static void installInDefaults(Object columnOrDomain) {
-        installIn(columnOrDomain, H2Fields.DEFAULT_EXPRESSION);
-        installIn(columnOrDomain, H2Fields.ON_UPDATE_EXPRESSION);
-    }
-
-    private static void installIn(Object owner, H2Fields field) {
-        if (field.get(owner) instanceof Expression stored && !stored.isConstant()) {
-            install(stored);
-            if (replaces(stored)) {
-                field.set(owner, of(stored));
-            }
         }
     }
 

@@ -75,7 +75,7 @@ public final class CommandListener implements DatabaseEventListener {
         } else if (running != null && state == STATE_STATEMENT_PROGRESS && rows == 0) {
             // H2 reports this before the first row of each query.
             if (running.correctsLate) {
-                CommandTree.visitPlan(running.statement(), part -> PlanCorrections.apply(running.session(), part));
+                PlanCorrections.applyToAll(running.session(), running.statement());
             }
             passHistory(running);
             if (running.readsFilesLate) {

@@ -99,8 +99,8 @@ public final class H2Expressions {
                 && !in.isWhenConditionOperand();
     }
 
-    public static Expression leftOf(Expression inQuery) {
-        return (Expression) H2Fields.IN_LEFT.get(inQuery);
+    public static Expression leftOf(Expression in) {
+        return (Expression) H2Fields.IN_LEFT.get(QuantifiedComparison.written(in));
     }
 
     public static Sequence sequence(Expression sequenceValue) {
@@ -126,7 +126,8 @@ public final class H2Expressions {
     }
 
     /** Returns the query of a scalar subquery, of EXISTS or of IN, and null for other parts of a plan. */
-    public static Query subqueryOf(Object part) {
+    public static Query subqueryOf(Object replaced) {
+        Object part = QuantifiedComparison.written(replaced);
         if (part instanceof Subquery scalar) {
             return scalar.getQuery();
         }

@@ -1,5 +1,10 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.expression.function.CastSpecification;
+import org.h2.command.dml.DataChangeStatement;
+import org.h2.schema.Domain;
+import org.h2.mvstore.db.MVTable;
+import org.h2.index.IndexCondition;
 import java.util.Arrays;
 import java.util.List;
 import org.h2.command.dml.MergeUsing;
@@ -13,24 +18,44 @@ final class PlanCorrections {
 
     /** Whether {@link #apply} may have work with this part, once H2 has planned it. */
     static boolean mayApplyTo(Object part) {
-        return part instanceof MergeUsing
+        return part instanceof MergeUsing || QuantifiedComparison.replaces(part)
                 || (part instanceof TableFilter filter && !ViewPlans.admitsConditions(filter.getTable()));
     }
 
-    /** Called before the part runs. A second call changes nothing. */
-    static void apply(SessionLocal session, Object part) {
+    /** Corrects a statement or an expression that H2 has planned, and replaces its expressions. */
+    static void applyToAll(SessionLocal session, Object root) {
+        CommandTree.visitPlan(root, part -> apply(session, root, part));
+        Replacements.install(root);
+    }
+
+    /** Called before a part of the root runs. A second call changes nothing. */
+    static void apply(SessionLocal session, Object root, Object part) {
         if (part instanceof MergeUsing merge) {
             // H2 also filters the joined rows by each part of ON that has no column, so these rows would not be
             // inserted.
             H2Fields.FILTER_CONDITION.set(merge.getSourceTableFilter(), null);
             H2Fields.FILTER_CONDITION.set(merge.getTargetTableFilter(), null);
-        } else if (part instanceof TableFilter filter
-                && filter.getIndex() instanceof RegularQueryExpressionIndex plan
+        } else if (part instanceof TableFilter filter) {
+            correctSearch(session, root, filter);
+        } else if (part instanceof CastSpecification) {
+            Replacements.installIn(session, (Domain) H2Fields.CAST_DOMAIN.get(part));
+        }
+        if (part instanceof DataChangeStatement change && change.getTable() instanceof MVTable temporary) {
+            // The tables of the key space do this themselves, also for a cascade.
+            Replacements.installIn(session, temporary);
+        }
+    }
+
+    /** The query still checks each condition that the search loses. */
+    private static void correctSearch(SessionLocal session, Object root, TableFilter filter) {
+        List<IndexCondition> conditions = H2Queries.indexConditions(filter);
+        boolean hasLostCondition = conditions.removeIf(each -> each.getExpressionQuery() != null
+                && CommandTree.any(root, part -> QuantifiedComparison.equalsAll(part) && H2Expressions.subquery(part) == each.getExpressionQuery()));
+        if (filter.getIndex() instanceof RegularQueryExpressionIndex plan
                 && H2Fields.VIEW_MASKS.get(plan) instanceof int[] masks
                 && Arrays.stream(masks).anyMatch(mask -> mask != 0)
-                && !ViewPlans.admitsConditions(filter.getTable())) {
-            // The outer query still checks each condition.
-            H2Queries.indexConditions(filter).clear();
+                && (hasLostCondition || !ViewPlans.admitsConditions(filter.getTable()))) {
+            conditions.clear();
             filter.setIndex(ViewPlans.own(session, plan, List.of()), false);
         }
     }

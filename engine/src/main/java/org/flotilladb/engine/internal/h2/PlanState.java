@@ -87,15 +87,15 @@ public final class PlanState {
         boolean hasLateQuery;
         boolean hasLateRecursion;
         boolean readsHistory;
-        boolean hasMatch;
+        boolean needsReplacements;
 
         PlanSurvey(Prepared statement) {
             CommandTree.visitPlan(statement, part -> {
-                PlanCorrections.apply(statement.getSession(), part);
+                PlanCorrections.apply(statement.getSession(), statement, part);
                 adapt(part);
             });
-            if (hasMatch) {
-                CancellableMatch.install(statement);
+            if (needsReplacements) {
+                Replacements.install(statement);
             }
         }
 
@@ -110,7 +110,7 @@ public final class PlanState {
             sortLockedRows(part);
             TextFiles.install(part);
             readsHistory |= StatementEffects.readsHistoryRows(part);
-            hasMatch |= CancellableMatch.replaces(part);
+            needsReplacements |= Replacements.applyTo(part);
             hasLateRecursion |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;
             hasLateQuery |= part instanceof Select select && select.getTopTableFilter() == null;
             hasLateQuery |= part instanceof MergeUsing merge

@@ -122,6 +122,9 @@ public final class RunningCommand {
 
     /** For the bottom: the last query or change of rows that the call has run itself, or null. */
     private Prepared executed;
+    /** For the bottom. Null before its first use. */
+    private PlanFallback planFallback;
+
     /** For the bottom: the last refusal of a read, which a function may have caught. */
     private KeySpaceException refusal;
 
@@ -312,6 +315,23 @@ public final class RunningCommand {
         return session;
     }
 
+    /** Returns that of the driver's call. A read of the newest versions has a stack of its own within it. */
+    public PlanFallback planFallback() {
+        RunningCommand call = bottom();
+        while (call.outer != null && call.outer.session == null) {
+            call = call.outer;
+        }
+        if (call.planFallback == null) {
+            call.planFallback = new PlanFallback();
+        }
+        return call.planFallback;
+    }
+
+    /** Called between two attempts of the driver's call: see {@link PlanFallback#take}. */
+    public static boolean takePlanFallback() {
+        return onTop() != null && onTop().planFallback().take();
+    }
+
     public StatementWork work() {
         return work;
     }
@@ -374,7 +394,7 @@ public final class RunningCommand {
     public static void searchBegins(SessionLocal session, TableFilter filter) {
         RunningCommand running = of(session);
         if (running != null && running.plansLate && filter.getSelect() != null) {
-            CancellableMatch.install(filter.getSelect());
+            PlanCorrections.applyToAll(session, filter.getSelect());
         }
     }
 
@@ -620,6 +640,9 @@ public final class RunningCommand {
     }
 
     void failed(SQLException e) {
+        if (work.hasChangedPlan) {
+            planFallback().noteFailure(this);
+        }
         KeySpaceException cause = Causes.find(e, KeySpaceException.class);
         if (cause != null && cause.kind() == FailureKind.READ_AGAIN) {
             bottom().refusal = cause;

@@ -6,4 +6,7 @@ public final class StatementWork {
 
     /** Whether the statement has worked so much since it was planned that planning it again costs little in comparison. */
     public boolean deservesNewPlan;
+
+    /** Whether it has searched a table whose place, index or conditions the planner has chosen. */
+    public boolean hasChangedPlan;
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.plan;
 
+import java.sql.SQLException;
 import java.util.Set;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -7,7 +8,7 @@ import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
 
 /** Tells the errors that the values of a row cause from those that must end a statement, such as a cancellation. Stateless. */
-final class DataErrors {
+public final class DataErrors {
     private static final Set<Integer> CODES = Set.of(
             ErrorCode.SCALAR_SUBQUERY_CONTAINS_MORE_THAN_ONE_ROW,
             ErrorCode.INVALID_VALUE_2,
@@ -23,10 +24,13 @@ final class DataErrors {
 
     /** Throws the error again unless values have caused it. */
     static void tolerate(DbException e) {
-        boolean isOfValues = CODES.contains(e.getErrorCode())
-                || String.valueOf(e.getSQLException().getSQLState()).startsWith("22");
-        if (!isOfValues || Causes.find(e, KeySpaceException.class) != null) {
+        if (!areCauseOf(e.getSQLException())) {
             throw e;
         }
+    }
+
+    public static boolean areCauseOf(SQLException e) {
+        boolean isOfValues = CODES.contains(e.getErrorCode()) || String.valueOf(e.getSQLState()).startsWith("22");
+        return isOfValues && Causes.find(e, KeySpaceException.class) == null;
     }
 }

@@ -33,6 +33,9 @@ public class HashingCursor extends RestartingCursor {
     @Nullable
     JoinStep estimate;
 
+    /** Whether the planner has changed the plan of the query. */
+    boolean isChanged;
+
     long searches;
     long foundRows;
     /** The rows of the last hash table, or -1. */
@@ -140,6 +143,7 @@ public class HashingCursor extends RestartingCursor {
         boolean isFirst = work != running.work();
         if (isFirst) {
             work = running.work();
+            work.hasChangedPlan |= isChanged;
             spentNs = 0;
             input = null;
         }

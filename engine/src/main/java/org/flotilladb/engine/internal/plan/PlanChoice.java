@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.plan;
 
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -214,6 +215,8 @@ final class PlanChoice {
                         input.bounds(i == 0 ? 0 : steps.get(i - 1).inputs()));
             }
         }
+        // H2's order also gets further searches, from the implied conditions.
+        HashingCursor.of(steps.getFirst().input().filter).isChanged |= isChanged || steps.size() > 1;
         (steps.size() == 1 ? Shortcut.PLANNED_INDEX : Shortcut.PLANNED_JOIN).countIf(isChanged);
         if (select != null) {
             H2Queries.setIndexSortedColumns(select, chosen.sort == null ? 0 : chosen.sort.getSortedColumns());
@@ -282,7 +285,7 @@ final class PlanChoice {
 
     private boolean isCorrelated(Conjunct condition) {
         return condition.facts().hasQuery
-                && !(condition.expression() instanceof ConditionInQuery in
+                && !(QuantifiedComparison.written(condition.expression()) instanceof ConditionInQuery in
                         && new PartFacts(planner.running, H2Expressions.subqueryOf(in)).columns.isEmpty());
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.plan;
 
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -64,7 +65,7 @@ final class SubqueryResults extends ReplacedExpression {
         CommandTree.replace(
                 statement,
                 // JSON_ARRAY takes all rows of a subquery, which it recognizes by its class.
-                owner -> !(owner instanceof SubqueryResults
+                owner -> !(owner instanceof SubqueryResults || owner instanceof QuantifiedComparison
                         || owner instanceof JsonConstructorFunction
                         || owner instanceof Format),
                 part -> H2Expressions.subqueryOf(part) == null
@@ -78,7 +79,7 @@ final class SubqueryResults extends ReplacedExpression {
         if (facts.isVolatile || !facts.recursions.isEmpty() || part.isWhenConditionOperand()) {
             return part;
         }
-        if (part instanceof ConditionInQuery && facts.columns.isEmpty() && !facts.readsSession) {
+        if (QuantifiedComparison.written(part) instanceof ConditionInQuery && facts.columns.isEmpty() && !facts.readsSession) {
             // H2 keeps such rows itself, but not if the query names the current time, which a statement never sees
             // change.
             H2Queries.keepResult(query);
@@ -154,7 +155,7 @@ final class SubqueryResults extends ReplacedExpression {
             results.facts = new PartFacts(running, H2Expressions.subqueryOf(original));
             results.key.addAll(results.facts.columns);
             results.key.addAll(results.facts.parameters);
-            if (original instanceof ConditionInQuery && !isPlainIn()) {
+            if (QuantifiedComparison.written(original) instanceof ConditionInQuery && !isPlainIn()) {
                 Expression left = H2Expressions.leftOf(original);
                 results.key.add(left);
                 results.facts.isVolatile |= new PartFacts(running, left).isVolatile;

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.result;
 
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,13 +38,13 @@ final class HistorySubquery extends ReplacedExpression {
     static void install(Prepared statement) {
         CommandTree.replace(
                 statement,
-                owner -> !(owner instanceof HistorySubquery),
+                owner -> !(owner instanceof HistorySubquery || owner instanceof QuantifiedComparison),
                 part -> replaces(part) ? new HistorySubquery(part) : part);
     }
 
     /** No write of the statement can change the rows of such a subquery, and only their set matters. */
     private static boolean replaces(Expression part) {
-        return part instanceof ConditionInQuery in
+        return QuantifiedComparison.written(part) instanceof ConditionInQuery in
                 && H2Expressions.testsEquality(in)
                 && H2Expressions.subquery(in) instanceof Select query
                 && query.getTopTableFilter() != null
@@ -72,13 +73,13 @@ final class HistorySubquery extends ReplacedExpression {
     @Override
     public Value getValue(SessionLocal session) {
         Value left = H2Expressions.leftOf(original).getValue(session);
-        Select query = (Select) H2Expressions.subquery(original);
+        Select query = (Select) H2Expressions.subqueryOf(original);
         Members members = RunningCommand.once(session, this, () -> new Members(session, query));
-        boolean isNegated = H2Expressions.isNegated(original);
+        boolean isNegated = H2Expressions.isNegated(original.getNonAliasExpression());
         if (members.count == 0) {
             return ValueBoolean.get(isNegated);
         } else if (left.containsNull()) {
-            return ValueNull.INSTANCE;
+            return unknown(session);
         }
         Value[] key = query.getColumnCount() == 1
                 ? new Value[] {left}
@@ -86,7 +87,12 @@ final class HistorySubquery extends ReplacedExpression {
         if (members.sorted.between(key, key).hasNext()) {
             return ValueBoolean.get(!isNegated);
         }
-        return members.hasNull ? ValueNull.INSTANCE : ValueBoolean.get(isNegated);
+        return members.hasNull ? unknown(session) : ValueBoolean.get(isNegated);
+    }
+
+    /** Beside a NULL, the other fields of a row may still decide. */
+    private Value unknown(SessionLocal session) {
+        return original instanceof QuantifiedComparison ? original.getValue(session) : ValueNull.INSTANCE;
     }
 
     /** The rows of the subquery. */

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.plan.DataErrors;
 import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
@@ -198,6 +200,7 @@ final class StatementLoop<T> {
         /** The statement has turned out to be DDL, or its DDL takes another way. */
         CONTINUE,
         AGAIN_WITHOUT_SHORTCUTS,
+        AGAIN_WITH_PLAN_OF_H2,
         AGAIN_AFTER_CONFLICT,
         /** With a newer catalog, or after the loss of its own lock. */
         AGAIN_FROM_START
@@ -242,6 +245,10 @@ final class StatementLoop<T> {
                                 attempt);
                     case CONTINUE -> {}
                     case AGAIN_WITHOUT_SHORTCUTS -> giveUpShortcuts(attempt);
+                    case AGAIN_WITH_PLAN_OF_H2 -> {
+                        connection.activity().runsAgain(false);
+                        runner.takeBack();
+                    }
                     case AGAIN_AFTER_CONFLICT -> takeBack(attempt, true);
                     case AGAIN_FROM_START -> takeBack(attempt, false);
                 }
@@ -491,6 +498,9 @@ final class StatementLoop<T> {
         if (route != null && route.statement().continuesAfter(e)) {
             return Next.CONTINUE;
         }
+        if (isUndoneByH2(attempt) && DataErrors.areCauseOf(e) && RunningCommand.takePlanFallback()) {
+            return Next.AGAIN_WITH_PLAN_OF_H2;
+        }
         if (!attempt.single
                 && attempt.alone
                 && state.inTransaction()
@@ -508,6 +518,11 @@ final class StatementLoop<T> {
             return Next.THROW;
         }
         return SqlErrorConverter.kind(e) == FailureKind.CONFLICT ? Next.AGAIN_AFTER_CONFLICT : Next.AGAIN_FROM_START;
+    }
+
+    /** H2 undoes only the last statement of a text or a batch. The driver runs the items of a failed batch again one by one. */
+    private boolean isUndoneByH2(Attempt attempt) {
+        return !attempt.hasCommitted() && !runner.runsBatch() && (route != null ? route.statement().isRepeatable() || attempt.single : description.kind() == Kind.QUERY || description.changesRows());
     }
 
     private void takeBack(Attempt attempt, boolean hadConflict) throws SQLException {

@@ -311,7 +311,7 @@ public class KeySpaceTable extends TableBase
             super.fire(session, type, beforeAction);
             return;
         }
-        changes.installMatches();
+        changes.correctStoredExpressions(session);
         if (beforeAction) {
             changes.begins(session, type, () -> super.fire(session, type, true));
         } else {

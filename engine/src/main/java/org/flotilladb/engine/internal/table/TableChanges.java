@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.function.BooleanSupplier;
-import org.flotilladb.engine.internal.h2.CancellableMatch;
+import org.flotilladb.engine.internal.h2.Replacements;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -32,7 +32,7 @@ final class TableChanges {
     private final ForeignKeyLocks references;
 
     /** The modification number of the catalog at which the stored expressions got their {@link CancellableMatch}. */
-    private volatile long matchesInstalledAt = -1;
+    private volatile long correctedAt = -1;
 
     TableChanges(KeySpaceTable table, TableWriter writer, RowLocker rowLocker, ForeignKeyLocks references) {
         this.table = table;
@@ -85,11 +85,11 @@ final class TableChanges {
         return table.physicalId() == 0 ? null : RunningCommand.of(session);
     }
 
-    void installMatches() {
+    void correctStoredExpressions(SessionLocal session) {
         long catalogId = table.getDatabase().getModificationMetaId();
-        if (matchesInstalledAt != catalogId && table.physicalId() != 0) {
-            CancellableMatch.installIn(table);
-            matchesInstalledAt = catalogId;
+        if (correctedAt != catalogId && table.physicalId() != 0) {
+            Replacements.installIn(session, table);
+            correctedAt = catalogId;
         }
     }
 

@@ -1,0 +1,121 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.h2.command.query.Query;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionList;
+import org.h2.expression.ValueExpression;
+import org.h2.expression.condition.Comparison;
+import org.h2.expression.condition.ConditionInArray;
+import org.h2.expression.condition.ConditionInConstantSet;
+import org.h2.expression.condition.ConditionInList;
+import org.h2.expression.condition.ConditionInQuery;
+import org.h2.result.ResultInterface;
+import org.h2.table.TableFilter;
+import org.h2.value.Value;
+import org.h2.value.ValueBoolean;
+import org.h2.value.ValueNull;
+import org.h2.value.ValueRow;
+
+/**
+ * Takes the place of an IN, ANY or ALL that H2 may answer wrongly. H2 finds a comparison of rows or arrays unknown as soon as it sees a NULL,
+ * although {@code (1, 1) = (9, NULL)} is false. And it searches an index for {@code = ALL} as for IN. Safe for as many threads as the original.
+ */
+public final class QuantifiedComparison extends ReplacedExpression {
+    private final boolean comparesRows;
+
+    QuantifiedComparison(Expression original) {
+        super(original);
+        comparesRows = comparesRows(original);
+    }
+
+    static boolean replaces(Object part) {
+        return equalsAll(part) || comparesRows(part);
+    }
+
+    /** Returns the predicate of H2 if the part stands for one, and otherwise the part. */
+    public static Object written(Object part) {
+        return part instanceof QuantifiedComparison replaced ? replaced.original : part;
+    }
+
+    static boolean equalsAll(Object part) {
+        return part instanceof ConditionInQuery in
+                && H2Fields.IN_COMPARES_ALL.isSet(in)
+                && H2Expressions.compareType(in) == Comparison.EQUAL;
+    }
+
+    private static boolean comparesRows(Object part) {
+        if (!isList(part) && !(part instanceof ConditionInQuery || part instanceof ConditionInArray)) {
+            return false;
+        }
+        // An expression has no type before H2 has planned it.
+        Expression left = H2Expressions.leftOf((Expression) part);
+        int type = left.getType() == null ? Value.UNKNOWN : left.getType().getValueType();
+        return left instanceof ExpressionList || type == Value.ROW || type == Value.ARRAY;
+    }
+
+    private static boolean isList(Object part) {
+        return part instanceof ConditionInList || part instanceof ConditionInConstantSet;
+    }
+
+    /** H2 is right whenever it finds the predicate true or false, and may know that without reading each candidate. */
+    @Override
+    public Value getValue(SessionLocal session) {
+        Value value = original.getValue(session);
+        return comparesRows && value == ValueNull.INSTANCE
+                ? compareEach(session, H2Expressions.leftOf(original).getValue(session))
+                : value;
+    }
+
+    @Override
+    public boolean getWhenValue(SessionLocal session, Value left) {
+        return isWhenConditionOperand() ? compareEach(session, left).isTrue() : super.getWhenValue(session, left);
+    }
+
+    private Value compareEach(SessionLocal session, Value left) {
+        int type = isList(original) ? Comparison.EQUAL : H2Expressions.compareType(original);
+        boolean needsAll = !isList(original) && H2Fields.IN_COMPARES_ALL.isSet(original);
+        boolean isNegated = !(original instanceof ConditionInArray) && H2Expressions.isNegated(original);
+        boolean isUnknown = false;
+        for (Iterator<Value> each = candidates(session, left).iterator(); each.hasNext(); ) {
+            Value met = new Comparison(type, ValueExpression.get(left), ValueExpression.get(each.next()), false)
+                    .getValue(session);
+            if (met == ValueNull.INSTANCE) {
+                isUnknown = true;
+            } else if (met.isTrue() != needsAll) {
+                return ValueBoolean.get(met.isTrue() != isNegated);
+            }
+        }
+        return isUnknown ? ValueNull.INSTANCE : ValueBoolean.get(needsAll != isNegated);
+    }
+
+    private Stream<Value> candidates(SessionLocal session, Value left) {
+        if (isList(original)) {
+            return IntStream.range(1, getSubexpressionCount())
+                    .mapToObj(i -> getSubexpression(i).getValue(session));
+        } else if (original instanceof ConditionInArray) {
+            Value array = ((Expression) H2Fields.IN_ARRAY.get(original)).getValue(session);
+            return array == ValueNull.INSTANCE
+                    ? Stream.of(array)
+                    : Stream.of(array.convertToAnyArray(session).getList());
+        }
+        Query query = H2Expressions.subquery(original);
+        query.setSession(session);
+        ResultInterface rows = query.query(0);
+        int width = query.getColumnCount();
+        return Stream.iterate(rows, ResultInterface::next, same -> same)
+                .map(ResultInterface::currentRow)
+                .map(row -> width == 1 && (!(left instanceof ValueRow) || row[0] instanceof ValueRow) ? row[0] : ValueRow.get(Arrays.copyOf(row, width)));
+    }
+
+    @Override
+    public void createIndexConditions(SessionLocal session, TableFilter filter) {
+        if (!equalsAll(original)) {
+            super.createIndexConditions(session, filter);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package org.flotilladb.sqltests.comparison;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import org.junit.jupiter.api.Test;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+
+/** Queries that H2 answers wrongly have the right result, wherever they stand. */
+@Tag("heavy")
+class CorrectedQueriesTest {
+    private static final String SCHEMA = """
+            CREATE TABLE t (id INT PRIMARY KEY, a INT) AS VALUES (1, 1), (2, 1), (3, NULL);
+            CREATE TABLE u (id INT, a INT) AS VALUES (9, NULL);
+            CREATE VIEW v AS TABLE t;
+            CREATE VIEW latest AS SELECT * FROM t QUALIFY ROW_NUMBER() OVER (PARTITION BY a ORDER BY id DESC) = 1;
+            CREATE VIEW newest AS SELECT * FROM t UNION ALL SELECT * FROM u ORDER BY id DESC LIMIT 2
+            """;
+
+    /** Each is true. */
+    static final List<String> FACTS = List.of(
+            "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN (TABLE u)) = 3",
+            "(SELECT COUNT(*) FROM t WHERE (id, a) < ALL (TABLE u)) = 3",
+            "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN ((9, NULL), (8, 8))) = 3",
+            "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN ((9, id), (8, 8))) = 3",
+            "(SELECT COUNT(*) FROM t WHERE (id, a) <> ALL (ARRAY[(9, 9)])) = 3",
+            "(SELECT COUNT(*) FROM t WHERE ARRAY[id, a] NOT IN (SELECT ARRAY[id, a] FROM u)) = 3",
+            "(SELECT COUNT(CASE (id, a) WHEN NOT IN (TABLE u) THEN 1 END) FROM t) = 3",
+            "(SELECT COUNT(*) FROM t WHERE id = ALL (SELECT id FROM u WHERE id < 0)) = 3",
+            "(SELECT COUNT(*) FROM v WHERE id = ALL (SELECT id FROM u WHERE id < 0)) = 3",
+            "NOT EXISTS (SELECT 1 FROM latest WHERE id = 1)",
+            "NOT EXISTS (SELECT 1 FROM newest WHERE id = 1)");
+
+    /** The last statement of each returns TRUE. */
+    private static final List<String> PLACES = List.of(
+            "SELECT %s",
+            "SET @x = (%s); SELECT @x",
+            "CREATE TABLE c AS SELECT %s x; TABLE c",
+            "CREATE TABLE c (x BOOLEAN CHECK (x = (%s))); INSERT INTO c VALUES TRUE; TABLE c",
+            "CREATE TABLE c AS SELECT TRUE x; ALTER TABLE c ADD CHECK (x = (%s)); TABLE c",
+            "CREATE TABLE c (x BOOLEAN DEFAULT (%s)); INSERT INTO c DEFAULT VALUES; TABLE c",
+            "CREATE TABLE c AS SELECT 1 n; ALTER TABLE c ADD x BOOLEAN DEFAULT (%s); SELECT x FROM c",
+            "CREATE TABLE c (n INT, x BOOLEAN AS (n = 1 AND %s)); INSERT INTO c (n) VALUES 1; SELECT x FROM c",
+            "CREATE DOMAIN d BOOLEAN CHECK (VALUE = (%s)); SELECT CAST(id = 9 AS d) FROM u");
+
+    private static List<String> last(Connection db, String script) {
+        try {
+            List<String> rows = List.of();
+            for (String sql : script.split("; ", -1)) {
+                rows = ComparedRun.execute(db, sql);
+            }
+            return rows;
+        } catch (SQLException e) {
+            return List.of(e.getMessage());
+        }
+    }
+
+    @ParameterizedTest
+    @FieldSource("FACTS")
+    void factHoldsInEachPlace(String fact) throws SQLException {
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:")) {
+            ComparedRun.execute(db, SCHEMA);
+            for (String place : PLACES) {
+                assertEquals(List.of("TRUE"), last(db, place.formatted(fact)), place.formatted(fact));
+                ComparedRun.execute(db, "DROP TABLE IF EXISTS c; DROP DOMAIN IF EXISTS d");
+            }
+        }
+    }
+
+    @Test
+    void checkOfATemporaryTableComparesRowsWithNull() throws SQLException {
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:")) {
+            ComparedRun.execute(db, "CREATE LOCAL TEMPORARY TABLE c (a INT, b INT, CHECK ((a, b) IN ((1, 1), (2, 2))))");
+            SQLException refusal = assertThrows(SQLException.class, () -> ComparedRun.execute(db, "INSERT INTO c VALUES (3, NULL)"));
+            assertEquals("23513", refusal.getSQLState());
+        }
+    }
+
+    /** If this fails for all facts of a correction, that correction can go. */
+    @ParameterizedTest
+    @FieldSource("FACTS")
+    void h2DeniesTheFact(String fact) throws SQLException {
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            ComparedRun.execute(h2, SCHEMA);
+            assertNotEquals(List.of("TRUE"), ComparedRun.execute(h2, "SELECT " + fact));
+        }
+    }
+}
