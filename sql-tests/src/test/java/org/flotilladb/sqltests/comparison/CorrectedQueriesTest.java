@@ -35,6 +35,8 @@ class CorrectedQueriesTest {
             "(SELECT COUNT(CASE (id, a) WHEN NOT IN (TABLE u) THEN 1 END) FROM t) = 3",
             "(SELECT COUNT(*) FROM t WHERE id = ALL (SELECT id FROM u WHERE id < 0)) = 3",
             "(SELECT COUNT(*) FROM v WHERE id = ALL (SELECT id FROM u WHERE id < 0)) = 3",
+            "(SELECT COUNT(*) FROM t WHERE id IN (1, 5000000000)) = 1",
+            "(SELECT COUNT(*) FROM t WHERE id IN (SELECT (id - 1) * 5000000000 + 1 FROM t)) = 1",
             "NOT EXISTS (SELECT 1 FROM latest WHERE id = 1)",
             "NOT EXISTS (SELECT 1 FROM newest WHERE id = 1)");
 
@@ -42,6 +44,8 @@ class CorrectedQueriesTest {
     private static final List<String> PLACES = List.of(
             "SELECT %s",
             "SET @x = (%s); SELECT @x",
+            "WITH RECURSIVE r(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM r WHERE n = 0 AND %s) SELECT MAX(n) = 1 FROM r",
+            "CREATE TABLE c AS SELECT TRUE x; SELECT * FROM OLD TABLE (DELETE FROM c WHERE %s)",
             "CREATE TABLE c AS SELECT %s x; TABLE c",
             "CREATE TABLE c (x BOOLEAN CHECK (x = (%s))); INSERT INTO c VALUES TRUE; TABLE c",
             "CREATE TABLE c AS SELECT TRUE x; ALTER TABLE c ADD CHECK (x = (%s)); TABLE c",
@@ -74,6 +78,19 @@ class CorrectedQueriesTest {
         }
     }
 
+    /** H2 plans a MERGE within FINAL TABLE only when it runs. */
+    @Test
+    void mergeInsertsWithAFalseConditionWhereH2DoesNot() throws SQLException {
+        String merge = "SELECT COUNT(*) FROM FINAL TABLE (MERGE INTO u USING t ON u.id = t.id AND @unset = 1"
+                + " WHEN NOT MATCHED THEN INSERT VALUES (t.id, t.a))";
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:");
+                Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            assertEquals(List.of("3"), last(db, SCHEMA + "; " + merge));
+            assertEquals(List.of("3"), last(db, merge));
+            assertEquals(List.of("0"), last(h2, SCHEMA + "; " + merge));
+        }
+    }
+
     @Test
     void checkOfATemporaryTableComparesRowsWithNull() throws SQLException {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:")) {
@@ -89,7 +106,7 @@ class CorrectedQueriesTest {
     void h2DeniesTheFact(String fact) throws SQLException {
         try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
             ComparedRun.execute(h2, SCHEMA);
-            assertNotEquals(List.of("TRUE"), ComparedRun.execute(h2, "SELECT " + fact));
+            assertNotEquals(List.of("TRUE"), last(h2, "SELECT " + fact));
         }
     }
 }

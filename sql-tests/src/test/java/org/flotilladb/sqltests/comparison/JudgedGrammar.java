@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.comparison;
 
+import static org.flotilladb.sqltests.comparison.JudgedDatabase.withLiterals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -65,6 +66,7 @@ final class JudgedGrammar extends QueryGrammar {
             case 2, 3, 4, 5 -> ofDerivedTable(depth);
             case 6 -> ofOneTable(any(TABLES));
             case 7 -> nestedJoin();
+            case 8 -> joinByName();
             default -> usual(depth);
         };
     }
@@ -177,6 +179,14 @@ final class JudgedGrammar extends QueryGrammar {
                 TABLE_ROWS * (TABLE_ROWS + last.cost()));
     }
 
+    private Rows joinByName() {
+        Rows other = source(0);
+        return new Rows(
+                "SELECT id, a, x.b, y.s FROM " + any(TABLES) + " x" + joinKind() + other.sql() + " y USING (id, a)" + oneOf("", " WHERE a" + operator() + number(8)),
+                TABLE_ROWS + other.count(),
+                TABLE_ROWS * other.cost());
+    }
+
     private String joinKind() {
         return oneOf(" JOIN ", " LEFT JOIN ", " RIGHT JOIN ");
     }
@@ -233,8 +243,7 @@ final class JudgedGrammar extends QueryGrammar {
         String value = switch (random.nextInt(7)) {
             case 0 -> "COALESCE(x.a, " + anyNumber() + ")";
             case 1 -> "CASE WHEN x.b > 4 THEN x.a ELSE " + anyNumber() + " END";
-            case 2 -> "(SELECT v.c FROM (VALUES (1, {" + constant + "})) v (n, c))";
-            case 3 -> "(SELECT v.c FROM (SELECT {" + constant + "} c) v)";
+            case 2, 3 -> "(SELECT v.c FROM (VALUES (1, {" + constant + "})) v (n, c))";
             case 4 -> "(SELECT SUM(v.c) FROM (SELECT a c FROM t1 UNION ALL SELECT " + anyNumber() + ") v)";
             default -> product("x");
         };
@@ -270,7 +279,7 @@ final class JudgedGrammar extends QueryGrammar {
         String not = oneOf(" ", " NOT ");
         String row = "(" + column(alias) + ", " + column(alias) + ")";
         String quantifier = operator() + oneOf("ALL ", "ANY ");
-        return switch (random.nextInt(depth > 0 ? 28 : 22)) {
+        return switch (random.nextInt(depth > 0 ? 29 : 22)) {
             case 0 -> "NOT (" + condition(alias, depth) + ")";
             case 1 -> "(" + condition(alias, 0) + oneOf(" AND ", " OR ") + condition(alias, depth) + ")";
             case 2 -> "(" + condition(alias, depth) + ") IS" + not + oneOf("TRUE", "FALSE", "UNKNOWN");
@@ -281,10 +290,23 @@ final class JudgedGrammar extends QueryGrammar {
             case 7 -> row + oneOf(operator(), " IS" + not + "DISTINCT FROM ") + pair();
             case 8 -> oneOf(column(alias), product(alias)) + operator() + oneOf(anyNumber(), column(alias));
             case 9 -> number(2) + operator() + number(2);
-            case 10 -> column(alias) + quantifier + "(ARRAY[" + number(8) + ", " + anyNumber() + "])";
-            case 22, 23, 24 -> column(alias) + quantifier + subquery(oneOf("%s.a", "%s.b"), alias, depth);
+            case 10 -> column(alias) + quantifier + withLiterals("(ARRAY[" + number(8) + ", " + anyNumber() + "])");
+            case 28 -> not + "EXISTS " + values(alias, depth);
+            case 22, 23, 24 -> column(alias) + oneOf(not + "IN ", quantifier) + values(alias, depth);
             case 25, 26, 27 -> row + oneOf(not + "IN ", quantifier) + subquery("%s.a, %s.b", alias, depth);
             default -> super.condition(alias, depth);
+        };
+    }
+
+    /** Half of these compute their rows in another way than by a search. */
+    private String values(String outer, int depth) {
+        String rows = subquery(oneOf("%s.a", "%s.b", "%s.a * 5000000000"), outer, depth);
+        return switch (random.nextInt(8)) {
+            case 0 -> rows.substring(0, rows.length() - 1) + " ORDER BY 1" + oneOf("", " DESC") + limit(4) + ")";
+            case 1 -> "(" + rows + oneOf(" UNION ALL ", " EXCEPT ", " INTERSECT ") + subquery("%s.a", outer, depth) + ")";
+            case 2 -> subquery(oneOf("COUNT(*) OVER (PARTITION BY %s.a)", "MAX(%s.a)", "DISTINCT %s.b"), outer, depth);
+            case 3 -> "(VALUES (" + column(outer) + "), (" + withLiterals(anyNumber()) + "))";
+            default -> rows;
         };
     }
 

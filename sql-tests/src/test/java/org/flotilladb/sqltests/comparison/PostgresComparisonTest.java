@@ -61,7 +61,7 @@ class PostgresComparisonTest {
             JudgedGrammar grammar = new JudgedGrammar(random, random.nextBoolean() ? named : JudgedGrammar.tables(), true);
             List<String> script = question(grammar);
             List<String> literal = script.stream().map(JudgedDatabase::withLiterals).toList();
-            List<String> asked = random.nextBoolean() && !Boolean.getBoolean("literals") ? script : literal;
+            List<String> asked = random.nextBoolean() ? script : literal;
             verdicts.compare(seed, ours, asked, postgres.answer(literal), ours.answer(asked));
         }
     }

@@ -95,7 +95,7 @@ class SameQuestionTest {
                         "SELECT * FROM t2 o LEFT JOIN <inner> x ON x.a = o.a AND ")
                 + (grammar.oneIn(2) ? grammar.comparison("x") : grammar.condition("x", 0));
         return new Forms(
-                List.of("INSERT INTO kept " + inner, outer.replace(INNER, "kept")),
+                List.of("INSERT INTO kept SELECT * FROM (" + inner + ")", outer.replace(INNER, "kept")),
                 List.of(
                         grammar.oneIn(3)
                                 ? "WITH w AS (" + inner + ") " + outer.replace(INNER, "w")

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.message.DbException;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import org.h2.engine.SessionLocal;
@@ -44,15 +45,27 @@ public class RestartingCursor extends IndexCursor {
         if (searched instanceof RegularQueryExpressionIndex) {
             // A view has a parameter for a list only if that is its only condition.
             ArrayList<IndexCondition> passed = conditions.size() > 1 ? withoutLists(conditions) : conditions;
-            super.prepare(session, passed);
+            prepareInH2(session, passed);
             if (!isAlwaysFalse()) {
                 SearchValues.passToView(session, this, searched.getTable(), passed);
             }
             return;
         }
-        super.prepare(session, conditions);
+        prepareInH2(session, conditions);
         if (!isAlwaysFalse() && !SearchValues.adaptList(session, this, searched, isReversed)) {
             // A larger range is correct, because H2 checks the conditions for each row.
+            super.prepare(session, withoutLists(conditions));
+        }
+    }
+
+    /** H2 converts each value of a list to the type of its column, although one beyond that range only equals no row. */
+    private void prepareInH2(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        try {
+            super.prepare(session, conditions);
+        } catch (DbException e) {
+            if (!SearchValues.isOutOfRange(e)) {
+                throw e;
+            }
             super.prepare(session, withoutLists(conditions));
         }
     }

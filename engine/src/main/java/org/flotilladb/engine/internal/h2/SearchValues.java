@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.api.ErrorCode;
+import org.h2.message.DbException;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -91,11 +93,11 @@ public final class SearchValues {
                 return false;
             }
         }
-        if (hasValuesOf(search, column)) {
+        if (hasValuesOf(session, search, column)) {
             return true;
         }
         List<Value> values = listedValues(search);
-        if (!values.stream().allMatch(value -> keepsOrder(column.getType(), value.getType()))) {
+        if (!values.stream().allMatch(value -> keepsOrder(column.getType(), value.getType()) && isInRange(session, column, value))) {
             return false;
         }
         // H2 has sorted the values before their conversion, which may reorder them or make two of them equal.
@@ -107,19 +109,43 @@ public final class SearchValues {
         return true;
     }
 
-    private static boolean hasValuesOf(IndexCursor search, Column column) {
+    private static boolean hasValuesOf(SessionLocal session, IndexCursor search, Column column) {
         Value[] list = H2Queries.inList(search);
         if (list == null) {
-            int type = H2Queries.inResult(search).getColumnType(0).getValueType();
+            ResultInterface rows = H2Queries.inResult(search);
+            int type = rows.getColumnType(0).getValueType();
             // A parameter has no type before it has a value.
-            return type != Value.NULL && isOfColumn(column, type);
+            boolean fits = type != Value.NULL && isOfColumn(column, type);
+            if (fits && type > column.getType().getValueType()) {
+                while (fits && rows.next()) {
+                    fits = isInRange(session, column, rows.currentRow()[0]);
+                }
+                rows.reset();
+            }
+            return fits;
         }
         for (Value value : list) {
-            if (!isOfColumn(column, value.getValueType())) {
+            if (!isOfColumn(column, value.getValueType()) || !isInRange(session, column, value)) {
                 return false;
             }
         }
         return true;
+    }
+
+    private static boolean isInRange(SessionLocal session, Column column, Value value) {
+        try {
+            column.convert(session, value);
+            return true;
+        } catch (DbException e) {
+            if (!isOutOfRange(e)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    static boolean isOutOfRange(DbException e) {
+        return e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_1 || e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_2;
     }
 
     /** Returns the values of the list in the order of the search, without NULL. Uses up the result of a subquery. */
@@ -182,7 +208,7 @@ public final class SearchValues {
     private static void passList(SessionLocal session, IndexCursor search, Table view, IndexCondition list) {
         boolean isPrepared = (Object) LISTED_COLUMN.get(search) != null;
         boolean hasRows = list.isCompoundColumns();
-        if (isPrepared ? hasRows || hasValuesOf(search, list.getColumn()) : list.getExpressionList() == null) {
+        if (isPrepared ? hasRows || hasValuesOf(session, search, list.getColumn()) : list.getExpressionList() == null) {
             return;
         }
         List<Value> values = isPrepared
