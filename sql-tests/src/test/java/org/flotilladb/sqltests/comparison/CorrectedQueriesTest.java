@@ -92,6 +92,29 @@ class CorrectedQueriesTest {
     }
 
     @Test
+    void deleteSearchesNoValuesWithItsOwnColumnsWhereH2Does() throws SQLException {
+        String delete = SCHEMA + "; DELETE FROM t WHERE id IN (VALUES (a), (3))";
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:");
+                Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            assertEquals(List.of("2 rows"), last(db, delete));
+            assertNotEquals(List.of("2 rows"), last(h2, delete));
+        }
+    }
+
+    @Test
+    void rightJoinIsRefusedWhereH2TakesItsColumnFromTheLeft() throws SQLException {
+        String join = "SELECT id FROM u x RIGHT JOIN u y USING (id, a)";
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:");
+                Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            assertEquals(List.of("null"), last(h2, SCHEMA + "; " + join));
+            assertEquals(List.of("9"), last(db, SCHEMA + "; " + join.replace("SELECT id", "SELECT y.id")));
+            for (String sql : List.of(join, "SELECT * FROM (" + join + ")", "CREATE VIEW w AS " + join, "CREATE TABLE w AS " + join)) {
+                assertEquals("0A000", assertThrows(SQLException.class, () -> ComparedRun.execute(db, sql)).getSQLState());
+            }
+        }
+    }
+
+    @Test
     void checkOfATemporaryTableComparesRowsWithNull() throws SQLException {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:")) {
             ComparedRun.execute(db, "CREATE LOCAL TEMPORARY TABLE c (a INT, b INT, CHECK ((a, b) IN ((1, 1), (2, 2))))");

@@ -179,10 +179,11 @@ final class JudgedGrammar extends QueryGrammar {
                 TABLE_ROWS * (TABLE_ROWS + last.cost()));
     }
 
+    /** The second side is a derived table, because Flotilla refuses such a RIGHT JOIN of a table with itself. */
     private Rows joinByName() {
         Rows other = source(0);
         return new Rows(
-                "SELECT id, a, x.b, y.s FROM " + any(TABLES) + " x" + joinKind() + other.sql() + " y USING (id, a)" + oneOf("", " WHERE a" + operator() + number(8)),
+                "SELECT id, a, x.b, y.s FROM " + any(TABLES) + " x" + joinKind() + "(SELECT * FROM " + other.sql() + ") y USING (id, a)" + oneOf("", " WHERE a" + operator() + number(8)),
                 TABLE_ROWS + other.count(),
                 TABLE_ROWS * other.cost());
     }

@@ -50,7 +50,7 @@ final class PlanCorrections {
     private static void correctSearch(SessionLocal session, Object root, TableFilter filter) {
         List<IndexCondition> conditions = H2Queries.indexConditions(filter);
         boolean hasLostCondition = conditions.removeIf(each -> each.getExpressionQuery() != null
-                && CommandTree.any(root, part -> QuantifiedComparison.equalsAll(part) && H2Expressions.subquery(part) == each.getExpressionQuery()));
+                && CommandTree.any(root, part -> QuantifiedComparison.mustNotSearch(part) && H2Expressions.subquery(part) == each.getExpressionQuery()));
         if (filter.getIndex() instanceof RegularQueryExpressionIndex plan
                 && H2Fields.VIEW_MASKS.get(plan) instanceof int[] masks
                 && Arrays.stream(masks).anyMatch(mask -> mask != 0)

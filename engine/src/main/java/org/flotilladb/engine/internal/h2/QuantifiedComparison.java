@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.expression.ExpressionColumn;
+import org.h2.command.query.TableValueConstructor;
+import org.h2.command.query.SelectUnion;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.stream.IntStream;
@@ -34,7 +37,7 @@ public final class QuantifiedComparison extends ReplacedExpression {
     }
 
     static boolean replaces(Object part) {
-        return equalsAll(part) || comparesRows(part);
+        return mustNotSearch(part) || comparesRows(part);
     }
 
     /** Returns the predicate of H2 if the part stands for one, and otherwise the part. */
@@ -42,10 +45,20 @@ public final class QuantifiedComparison extends ReplacedExpression {
         return part instanceof QuantifiedComparison replaced ? replaced.original : part;
     }
 
-    static boolean equalsAll(Object part) {
+    /** Whether H2 would search an index for the values of the predicate's query, although other rows may meet it. */
+    static boolean mustNotSearch(Object part) {
         return part instanceof ConditionInQuery in
-                && H2Fields.IN_COMPARES_ALL.isSet(in)
-                && H2Expressions.compareType(in) == Comparison.EQUAL;
+                && H2Expressions.compareType(in) == Comparison.EQUAL
+                && (H2Fields.IN_COMPARES_ALL.isSet(in) || hasColumnInValues(H2Expressions.subquery(in)));
+    }
+
+    /** H2 takes the rows of VALUES for constants, and would compute them before it has read their tables. */
+    private static boolean hasColumnInValues(Query query) {
+        return switch (query) {
+            case SelectUnion union -> hasColumnInValues(union.getLeft()) || hasColumnInValues(union.getRight());
+            case TableValueConstructor values -> CommandTree.any(values, part -> part instanceof ExpressionColumn column && column.getTableFilter() != null);
+            default -> false;
+        };
     }
 
     private static boolean comparesRows(Object part) {
@@ -114,7 +127,7 @@ public final class QuantifiedComparison extends ReplacedExpression {
 
     @Override
     public void createIndexConditions(SessionLocal session, TableFilter filter) {
-        if (!equalsAll(original)) {
+        if (!mustNotSearch(original)) {
             super.createIndexConditions(session, filter);
         }
     }

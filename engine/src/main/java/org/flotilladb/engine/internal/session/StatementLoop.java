@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import java.sql.SQLFeatureNotSupportedException;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.plan.DataErrors;
 import java.sql.SQLException;
@@ -224,6 +225,12 @@ final class StatementLoop<T> {
         while (true) {
             if (description.has(Trait.PREPARES_COMMIT)) {
                 throw SqlErrorConverter.twoPhaseCommit();
+            }
+            if (description.has(Trait.MISTAKES_JOIN_COLUMN)) {
+                throw new SQLFeatureNotSupportedException(
+                        "A RIGHT JOIN of a table with itself by USING or NATURAL cannot name a common column without its table:"
+                                + " write the alias of the right side before the column, or use a LEFT JOIN.",
+                        "0A000");
             }
             if (needsRoute()) {
                 route = new DdlRoute(connection, sql, description);

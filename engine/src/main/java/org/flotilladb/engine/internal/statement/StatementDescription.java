@@ -81,6 +81,8 @@ public record StatementDescription(
         WRITES_PLAINLY,
         /** The only condition of such a statement compares a column with a value. */
         WRITES_BY_KEY,
+        /** H2 would take a column of its RIGHT JOIN from the wrong side, so Flotilla rejects it. */
+        MISTAKES_JOIN_COLUMN,
         /** It begins a two-phase commit, which Flotilla rejects. */
         PREPARES_COMMIT,
         /** One COMMIT, ROLLBACK or other statement that only controls the transaction. */

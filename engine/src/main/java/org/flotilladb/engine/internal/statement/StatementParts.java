@@ -64,6 +64,9 @@ final class StatementParts {
                         && column.getColumn().getName().equalsIgnoreCase("IDENTITY_BASE")) {
                     traits.add(Trait.SHOWS_SEQUENCES);
                 }
+                if (isOfWrongSide(column)) {
+                    traits.add(Trait.MISTAKES_JOIN_COLUMN);
+                }
             }
             case Table table -> addTable(table);
             case TableFilter _ -> filters++;
@@ -94,6 +97,19 @@ final class StatementParts {
             traits.add(Trait.PASSES_CONNECTION);
         }
         generatesRows |= part instanceof TableFunction;
+    }
+
+    /**
+     * A column of USING has the value of the right side of a RIGHT JOIN, but H2 takes the left one if both are the same table. It writes that
+     * choice into the text of an inner query, so no correction of the plan could find it.
+     */
+    private static boolean isOfWrongSide(ExpressionColumn column) {
+        TableFilter side = column.getTableFilter();
+        return side != null
+                && column.getOriginalTableAliasName() == null
+                && side.getCommonJoinColumns() != null
+                && side.getCommonJoinColumns().containsKey(column.getColumn())
+                && !side.equals(side.getCommonJoinColumnsFilter(column.getColumn()));
     }
 
     private void addTable(Table table) {
