@@ -1,15 +1,15 @@
 package org.flotilladb.sqltests.comparison;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
@@ -108,8 +108,12 @@ class CorrectedQueriesTest {
                 Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
             assertEquals(List.of("null"), last(h2, SCHEMA + "; " + join));
             assertEquals(List.of("9"), last(db, SCHEMA + "; " + join.replace("SELECT id", "SELECT y.id")));
-            for (String sql : List.of(join, "SELECT * FROM (" + join + ")", "CREATE VIEW w AS " + join, "CREATE TABLE w AS " + join)) {
-                assertEquals("0A000", assertThrows(SQLException.class, () -> ComparedRun.execute(db, sql)).getSQLState());
+            for (String sql : List.of(
+                    join, "SELECT * FROM (" + join + ")", "CREATE VIEW w AS " + join, "CREATE TABLE w AS " + join)) {
+                assertEquals(
+                        "0A000",
+                        assertThrows(SQLException.class, () -> ComparedRun.execute(db, sql))
+                                .getSQLState());
             }
         }
     }
@@ -117,8 +121,10 @@ class CorrectedQueriesTest {
     @Test
     void checkOfATemporaryTableComparesRowsWithNull() throws SQLException {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:")) {
-            ComparedRun.execute(db, "CREATE LOCAL TEMPORARY TABLE c (a INT, b INT, CHECK ((a, b) IN ((1, 1), (2, 2))))");
-            SQLException refusal = assertThrows(SQLException.class, () -> ComparedRun.execute(db, "INSERT INTO c VALUES (3, NULL)"));
+            ComparedRun.execute(
+                    db, "CREATE LOCAL TEMPORARY TABLE c (a INT, b INT, CHECK ((a, b) IN ((1, 1), (2, 2))))");
+            SQLException refusal =
+                    assertThrows(SQLException.class, () -> ComparedRun.execute(db, "INSERT INTO c VALUES (3, NULL)"));
             assertEquals("23513", refusal.getSQLState());
         }
     }

@@ -114,7 +114,8 @@ final class JudgedDatabase implements AutoCloseable {
     /** The standard leaves the precision and scale of a computed number to the database. */
     private static String text(Object value) {
         return switch (value) {
-            case Number number -> new BigDecimal(number.toString()).stripTrailingZeros().toPlainString();
+            case Number number ->
+                new BigDecimal(number.toString()).stripTrailingZeros().toPlainString();
             case byte[] bytes -> HexFormat.of().formatHex(bytes);
             case null, default -> String.valueOf(value);
         };

@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.comparison;
 
 import static org.flotilladb.sqltests.comparison.JudgedDatabase.withLiterals;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -24,7 +25,9 @@ final class JudgedGrammar extends QueryGrammar {
     }
 
     static List<Rows> tables() {
-        return TABLES.stream().map(each -> new Rows(each, TABLE_ROWS, TABLE_ROWS)).toList();
+        return TABLES.stream()
+                .map(each -> new Rows(each, TABLE_ROWS, TABLE_ROWS))
+                .toList();
     }
 
     static List<String> schema(Random random) {
@@ -74,7 +77,9 @@ final class JudgedGrammar extends QueryGrammar {
     /** H2 accepts no WITH in the parentheses of a set operation. */
     private Rows usual(int depth) {
         Rows query = super.query(depth);
-        return query.sql().startsWith("WITH") ? new Rows("SELECT * FROM (" + query.sql() + ") w", query.count(), query.cost()) : query;
+        return query.sql().startsWith("WITH")
+                ? new Rows("SELECT * FROM (" + query.sql() + ") w", query.count(), query.cost())
+                : query;
     }
 
     @Override
@@ -116,8 +121,7 @@ final class JudgedGrammar extends QueryGrammar {
                 "SELECT " + oneOf("", "DISTINCT ") + all + from + " ORDER BY " + sortKey()
                         + " FETCH FIRST 3 ROWS WITH TIES";
             case 5 -> "SELECT DISTINCT ON (x.a) " + all + from + " ORDER BY x.a, " + all;
-            case 6 ->
-                "SELECT " + aggregate() + " id, " + aggregate() + " a, " + aggregate() + " b, MIN(x.s) s" + from;
+            case 6 -> "SELECT " + aggregate() + " id, " + aggregate() + " a, " + aggregate() + " b, MIN(x.s) s" + from;
             case 7 ->
                 "SELECT x.id, x.a, " + oneOf("x.b", "ROWNUM()") + " b, x.s FROM (SELECT " + all + from
                         + " ORDER BY 1, 2, 3, 4 OFFSET 0 ROWS) x" + oneOf("", " WHERE ROWNUM() <= 5");
@@ -170,7 +174,8 @@ final class JudgedGrammar extends QueryGrammar {
 
     private Rows nestedJoin() {
         Rows last = source(0);
-        String inner = "(" + any(TABLES) + " y" + joinKind() + last.sql() + " z ON " + joinCondition("z", "id", "y") + ")";
+        String inner =
+                "(" + any(TABLES) + " y" + joinKind() + last.sql() + " z ON " + joinCondition("z", "id", "y") + ")";
         return new Rows(
                 "SELECT x.id, y.a, z.b, z.s FROM " + any(TABLES) + " x" + joinKind() + inner + " ON "
                         + joinCondition(oneOf("y", "z"), "id", "x")
@@ -183,7 +188,8 @@ final class JudgedGrammar extends QueryGrammar {
     private Rows joinByName() {
         Rows other = source(0);
         return new Rows(
-                "SELECT id, a, x.b, y.s FROM " + any(TABLES) + " x" + joinKind() + "(SELECT * FROM " + other.sql() + ") y USING (id, a)" + oneOf("", " WHERE a" + operator() + number(8)),
+                "SELECT id, a, x.b, y.s FROM " + any(TABLES) + " x" + joinKind() + "(SELECT * FROM " + other.sql()
+                        + ") y USING (id, a)" + oneOf("", " WHERE a" + operator() + number(8)),
                 TABLE_ROWS + other.count(),
                 TABLE_ROWS * other.cost());
     }
@@ -304,7 +310,8 @@ final class JudgedGrammar extends QueryGrammar {
         String rows = subquery(oneOf("%s.a", "%s.b", "%s.a * 5000000000"), outer, depth);
         return switch (random.nextInt(8)) {
             case 0 -> rows.substring(0, rows.length() - 1) + " ORDER BY 1" + oneOf("", " DESC") + limit(4) + ")";
-            case 1 -> "(" + rows + oneOf(" UNION ALL ", " EXCEPT ", " INTERSECT ") + subquery("%s.a", outer, depth) + ")";
+            case 1 ->
+                "(" + rows + oneOf(" UNION ALL ", " EXCEPT ", " INTERSECT ") + subquery("%s.a", outer, depth) + ")";
             case 2 -> subquery(oneOf("COUNT(*) OVER (PARTITION BY %s.a)", "MAX(%s.a)", "DISTINCT %s.b"), outer, depth);
             case 3 -> "(VALUES (" + column(outer) + "), (" + withLiterals(anyNumber()) + "))";
             default -> rows;

@@ -92,6 +92,9 @@ class PlanFallbackTest {
     @Test
     void errorOfBothPlansIsReported() {
         String query = OWNED.formatted("numbers").replace("link", "color");
-        assertEquals("22018", assertThrows(SQLException.class, () -> ComparedRun.execute(ours, query)).getSQLState());
+        assertEquals(
+                "22018",
+                assertThrows(SQLException.class, () -> ComparedRun.execute(ours, query))
+                        .getSQLState());
     }
 }

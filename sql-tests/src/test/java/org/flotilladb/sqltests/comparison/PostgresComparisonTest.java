@@ -58,9 +58,11 @@ class PostgresComparisonTest {
         postgres.define(schema);
         ours.define(schema);
         for (int i = 0; i < QUESTIONS_IN_RUN; i++) {
-            JudgedGrammar grammar = new JudgedGrammar(random, random.nextBoolean() ? named : JudgedGrammar.tables(), true);
+            JudgedGrammar grammar =
+                    new JudgedGrammar(random, random.nextBoolean() ? named : JudgedGrammar.tables(), true);
             List<String> script = question(grammar);
-            List<String> literal = script.stream().map(JudgedDatabase::withLiterals).toList();
+            List<String> literal =
+                    script.stream().map(JudgedDatabase::withLiterals).toList();
             List<String> asked = random.nextBoolean() ? script : literal;
             verdicts.compare(seed, ours, asked, postgres.answer(literal), ours.answer(asked));
         }

@@ -271,7 +271,8 @@ sealed class QueryGrammar permits JudgedGrammar {
         String name = "r" + ++names;
         Rows seed = source(0);
         Rows step = source(0);
-        String sql = "SELECT CAST(id AS INT), 0, CAST(b AS INT), s FROM " + seed.sql + " x WHERE x.id IN (1, 2, 5) " + oneOf("UNION ALL", "UNION")
+        String sql = "SELECT CAST(id AS INT), 0, CAST(b AS INT), s FROM " + seed.sql + " x WHERE x.id IN (1, 2, 5) "
+                + oneOf("UNION ALL", "UNION")
                 + " SELECT r.id + 1, r.a + 1, " + "(SELECT CAST(MAX(y.b) AS INT) FROM " + step.sql
                 + " y WHERE y.id = r.id), r.s FROM " + name + " r WHERE r.a < 3";
         return withBody("WITH RECURSIVE ", name, new Rows(sql, 12, seed.cost + 12 * step.cost), depth);

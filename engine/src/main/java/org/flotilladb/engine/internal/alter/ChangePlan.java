@@ -9,7 +9,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.StoredRow;
-import org.flotilladb.engine.internal.h2.CancellableMatch;
+import org.flotilladb.engine.internal.h2.Replacements;
 import org.flotilladb.engine.internal.h2.SessionDependence;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -91,7 +91,7 @@ final class ChangePlan implements AutoCloseable {
                                 !column.isNullable() && source.nullable().contains(column.getName()))
                         .toList();
         if (target != null) {
-            CancellableMatch.installIn(target);
+            Replacements.installIn(run.h2(), target);
         }
         run.continueSequences(state.sequences);
         // The query of CREATE TABLE AS sees its incomplete table in H2, too.

@@ -1,17 +1,9 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.h2.constraint.Constraint;
-import org.h2.constraint.ConstraintCheck;
-import org.h2.constraint.ConstraintDomain;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.function.RegexpFunction;
-import org.h2.schema.Domain;
-import org.h2.table.Column;
-import org.h2.table.Table;
 
 /**
  * Takes the place of a LIKE or a regular expression in a plan. H2 checks for a cancellation only between rows, and one match can take

@@ -139,8 +139,16 @@ enum H2Fields {
     IS_DISTINCT("distinct", "command.query.Query", "expression.aggregate.AbstractAggregate"),
     COUNT("count", "expression.aggregate.AggregateDataCount", "expression.aggregate.AggregateDataAvg"),
     ARITHMETIC_TYPE("opType", "expression.BinaryOperation"),
-    COMPARE_TYPE("compareType", "expression.condition.Comparison", "expression.condition.ConditionInArray", "expression.condition.ConditionInQuery"),
-    IN_LEFT("left", "expression.condition.ConditionIn", "expression.condition.ConditionInArray", "expression.condition.ConditionInQuery"),
+    COMPARE_TYPE(
+            "compareType",
+            "expression.condition.Comparison",
+            "expression.condition.ConditionInArray",
+            "expression.condition.ConditionInQuery"),
+    IN_LEFT(
+            "left",
+            "expression.condition.ConditionIn",
+            "expression.condition.ConditionInArray",
+            "expression.condition.ConditionInQuery"),
     IN_ARRAY("right", "expression.condition.ConditionInArray"),
     CAST_DOMAIN("domain", "expression.function.CastSpecification"),
     IN_COMPARES_ALL("all", "expression.condition.ConditionInArray", "expression.condition.ConditionInQuery"),

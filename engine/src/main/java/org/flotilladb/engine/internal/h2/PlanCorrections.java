@@ -1,15 +1,15 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.expression.function.CastSpecification;
-import org.h2.command.dml.DataChangeStatement;
-import org.h2.schema.Domain;
-import org.h2.mvstore.db.MVTable;
-import org.h2.index.IndexCondition;
 import java.util.Arrays;
 import java.util.List;
+import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.MergeUsing;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.function.CastSpecification;
+import org.h2.index.IndexCondition;
 import org.h2.index.RegularQueryExpressionIndex;
+import org.h2.mvstore.db.MVTable;
+import org.h2.schema.Domain;
 import org.h2.table.TableFilter;
 
 /** Corrects the plans in which H2 checks a condition at a place where it changes the result. Stateless. */
@@ -18,7 +18,8 @@ final class PlanCorrections {
 
     /** Whether {@link #apply} may have work with this part, once H2 has planned it. */
     static boolean mayApplyTo(Object part) {
-        return part instanceof MergeUsing || QuantifiedComparison.replaces(part)
+        return part instanceof MergeUsing
+                || QuantifiedComparison.replaces(part)
                 || (part instanceof TableFilter filter && !ViewPlans.admitsConditions(filter.getTable()));
     }
 
@@ -50,7 +51,10 @@ final class PlanCorrections {
     private static void correctSearch(SessionLocal session, Object root, TableFilter filter) {
         List<IndexCondition> conditions = H2Queries.indexConditions(filter);
         boolean hasLostCondition = conditions.removeIf(each -> each.getExpressionQuery() != null
-                && CommandTree.any(root, part -> QuantifiedComparison.mustNotSearch(part) && H2Expressions.subquery(part) == each.getExpressionQuery()));
+                && CommandTree.any(
+                        root,
+                        part -> QuantifiedComparison.mustNotSearch(part)
+                                && H2Expressions.subquery(part) == each.getExpressionQuery()));
         if (filter.getIndex() instanceof RegularQueryExpressionIndex plan
                 && H2Fields.VIEW_MASKS.get(plan) instanceof int[] masks
                 && Arrays.stream(masks).anyMatch(mask -> mask != 0)

@@ -1,15 +1,15 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.expression.ExpressionColumn;
-import org.h2.command.query.TableValueConstructor;
-import org.h2.command.query.SelectUnion;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.h2.command.query.Query;
+import org.h2.command.query.SelectUnion;
+import org.h2.command.query.TableValueConstructor;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
 import org.h2.expression.ExpressionList;
 import org.h2.expression.ValueExpression;
 import org.h2.expression.condition.Comparison;
@@ -26,7 +26,7 @@ import org.h2.value.ValueRow;
 
 /**
  * Takes the place of an IN, ANY or ALL that H2 may answer wrongly. H2 finds a comparison of rows or arrays unknown as soon as it sees a NULL,
- * although {@code (1, 1) = (9, NULL)} is false. And it searches an index for {@code = ALL} as for IN. Safe for as many threads as the original.
+ * although {@code (1, 1) = (9, NULL)} is false. And it searches an index where that misses rows: see {@link #mustNotSearch}. Safe for as many threads as the original.
  */
 public final class QuantifiedComparison extends ReplacedExpression {
     private final boolean comparesRows;
@@ -56,7 +56,9 @@ public final class QuantifiedComparison extends ReplacedExpression {
     private static boolean hasColumnInValues(Query query) {
         return switch (query) {
             case SelectUnion union -> hasColumnInValues(union.getLeft()) || hasColumnInValues(union.getRight());
-            case TableValueConstructor values -> CommandTree.any(values, part -> part instanceof ExpressionColumn column && column.getTableFilter() != null);
+            case TableValueConstructor values ->
+                CommandTree.any(
+                        values, part -> part instanceof ExpressionColumn column && column.getTableFilter() != null);
             default -> false;
         };
     }
@@ -122,7 +124,9 @@ public final class QuantifiedComparison extends ReplacedExpression {
         int width = query.getColumnCount();
         return Stream.iterate(rows, ResultInterface::next, same -> same)
                 .map(ResultInterface::currentRow)
-                .map(row -> width == 1 && (!(left instanceof ValueRow) || row[0] instanceof ValueRow) ? row[0] : ValueRow.get(Arrays.copyOf(row, width)));
+                .map(row -> width == 1 && (!(left instanceof ValueRow) || row[0] instanceof ValueRow)
+                        ? row[0]
+                        : ValueRow.get(Arrays.copyOf(row, width)));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.message.DbException;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import org.h2.engine.SessionLocal;
@@ -9,6 +8,7 @@ import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
 import org.h2.index.RegularQueryExpressionIndex;
+import org.h2.message.DbException;
 import org.h2.table.TableFilter;
 
 /**

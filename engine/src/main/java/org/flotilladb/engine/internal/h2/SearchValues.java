@@ -1,19 +1,19 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.api.ErrorCode;
-import org.h2.message.DbException;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Parameter;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
+import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
 import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
@@ -97,7 +97,9 @@ public final class SearchValues {
             return true;
         }
         List<Value> values = listedValues(search);
-        if (!values.stream().allMatch(value -> keepsOrder(column.getType(), value.getType()) && isInRange(session, column, value))) {
+        if (!values.stream()
+                .allMatch(
+                        value -> keepsOrder(column.getType(), value.getType()) && isInRange(session, column, value))) {
             return false;
         }
         // H2 has sorted the values before their conversion, which may reorder them or make two of them equal.
@@ -145,7 +147,8 @@ public final class SearchValues {
     }
 
     static boolean isOutOfRange(DbException e) {
-        return e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_1 || e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_2;
+        return e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_1
+                || e.getErrorCode() == ErrorCode.NUMERIC_VALUE_OUT_OF_RANGE_2;
     }
 
     /** Returns the values of the list in the order of the search, without NULL. Uses up the result of a subquery. */

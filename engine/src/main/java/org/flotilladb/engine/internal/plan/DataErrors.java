@@ -30,7 +30,8 @@ public final class DataErrors {
     }
 
     public static boolean areCauseOf(SQLException e) {
-        boolean isOfValues = CODES.contains(e.getErrorCode()) || String.valueOf(e.getSQLState()).startsWith("22");
+        boolean isOfValues = CODES.contains(e.getErrorCode())
+                || String.valueOf(e.getSQLState()).startsWith("22");
         return isOfValues && Causes.find(e, KeySpaceException.class) == null;
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.plan;
 
-import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -13,6 +12,7 @@ import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Joins;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import org.h2.command.query.Select;
 import org.h2.expression.Expression;
 import org.h2.expression.aggregate.AbstractAggregate;

@@ -266,7 +266,9 @@ public final class Planner {
         if (present.costNs >= thresholdNs && where != null) {
             CommandTree.replace(where, part -> true, this::folded);
         }
-        boolean keepsPlan = present.costNs < thresholdNs || hasNoChoice(owner.select(), first, where) || running.planFallback().isTaken();
+        boolean keepsPlan = present.costNs < thresholdNs
+                || hasNoChoice(owner.select(), first, where)
+                || running.planFallback().isTaken();
         if (!keepsPlan) {
             present = ofChain(first, true);
             keepsPlan = present.costNs < thresholdNs;

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.plan;
 
-import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -13,6 +12,7 @@ import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import org.flotilladb.engine.internal.h2.ReplacedExpression;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.h2.command.Prepared;
@@ -65,7 +65,8 @@ final class SubqueryResults extends ReplacedExpression {
         CommandTree.replace(
                 statement,
                 // JSON_ARRAY takes all rows of a subquery, which it recognizes by its class.
-                owner -> !(owner instanceof SubqueryResults || owner instanceof QuantifiedComparison
+                owner -> !(owner instanceof SubqueryResults
+                        || owner instanceof QuantifiedComparison
                         || owner instanceof JsonConstructorFunction
                         || owner instanceof Format),
                 part -> H2Expressions.subqueryOf(part) == null
@@ -79,7 +80,9 @@ final class SubqueryResults extends ReplacedExpression {
         if (facts.isVolatile || !facts.recursions.isEmpty() || part.isWhenConditionOperand()) {
             return part;
         }
-        if (QuantifiedComparison.written(part) instanceof ConditionInQuery && facts.columns.isEmpty() && !facts.readsSession) {
+        if (QuantifiedComparison.written(part) instanceof ConditionInQuery
+                && facts.columns.isEmpty()
+                && !facts.readsSession) {
             // H2 keeps such rows itself, but not if the query names the current time, which a statement never sees
             // change.
             H2Queries.keepResult(query);

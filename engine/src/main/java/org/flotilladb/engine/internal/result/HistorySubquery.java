@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.result;
 
-import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.QuantifiedComparison;
 import org.flotilladb.engine.internal.h2.ReplacedExpression;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.h2.command.Prepared;

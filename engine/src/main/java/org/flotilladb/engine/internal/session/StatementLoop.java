@@ -1,9 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
-import java.sql.SQLFeatureNotSupportedException;
-import org.flotilladb.engine.internal.h2.RunningCommand;
-import org.flotilladb.engine.internal.plan.DataErrors;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
@@ -12,10 +10,12 @@ import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.plan.DataErrors;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -529,7 +529,11 @@ final class StatementLoop<T> {
 
     /** H2 undoes only the last statement of a text or a batch. The driver runs the items of a failed batch again one by one. */
     private boolean isUndoneByH2(Attempt attempt) {
-        return !attempt.hasCommitted() && !runner.runsBatch() && (route != null ? route.statement().isRepeatable() || attempt.single : description.kind() == Kind.QUERY || description.changesRows());
+        return !attempt.hasCommitted()
+                && !runner.runsBatch()
+                && (route != null
+                        ? route.statement().isRepeatable() || attempt.single
+                        : description.kind() == Kind.QUERY || description.changesRows());
     }
 
     private void takeBack(Attempt attempt, boolean hadConflict) throws SQLException {

@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.function.BooleanSupplier;
-import org.flotilladb.engine.internal.h2.Replacements;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
+import org.flotilladb.engine.internal.h2.Replacements;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
@@ -31,7 +31,7 @@ final class TableChanges {
     private final RowLocker rowLocker;
     private final ForeignKeyLocks references;
 
-    /** The modification number of the catalog at which the stored expressions got their {@link CancellableMatch}. */
+    /** The modification number of the catalog at which the stored expressions got their {@link Replacements}. */
     private volatile long correctedAt = -1;
 
     TableChanges(KeySpaceTable table, TableWriter writer, RowLocker rowLocker, ForeignKeyLocks references) {
