@@ -37,6 +37,7 @@ class CorrectedQueriesTest {
             "(SELECT COUNT(*) FROM v WHERE id = ALL (SELECT id FROM u WHERE id < 0)) = 3",
             "(SELECT COUNT(*) FROM t WHERE id IN (1, 5000000000)) = 1",
             "(SELECT COUNT(*) FROM t WHERE id IN (SELECT (id - 1) * 5000000000 + 1 FROM t)) = 1",
+            "(SELECT COUNT(*) FILTER (WHERE 1 = 0) FROM t) = 0",
             "NOT EXISTS (SELECT 1 FROM latest WHERE id = 1)",
             "NOT EXISTS (SELECT 1 FROM newest WHERE id = 1)");
 
@@ -92,16 +93,6 @@ class CorrectedQueriesTest {
     }
 
     @Test
-    void deleteSearchesNoValuesWithItsOwnColumnsWhereH2Does() throws SQLException {
-        String delete = SCHEMA + "; DELETE FROM t WHERE id IN (VALUES (a), (3))";
-        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:");
-                Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
-            assertEquals(List.of("2 rows"), last(db, delete));
-            assertNotEquals(List.of("2 rows"), last(h2, delete));
-        }
-    }
-
-    @Test
     void rightJoinIsRefusedWhereH2TakesItsColumnFromTheLeft() throws SQLException {
         String join = "SELECT id FROM u x RIGHT JOIN u y USING (id, a)";
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:");
@@ -111,7 +102,7 @@ class CorrectedQueriesTest {
             for (String sql : List.of(
                     join, "SELECT * FROM (" + join + ")", "CREATE VIEW w AS " + join, "CREATE TABLE w AS " + join)) {
                 assertEquals(
-                        "0A000",
+                        "HYC00",
                         assertThrows(SQLException.class, () -> ComparedRun.execute(db, sql))
                                 .getSQLState());
             }

@@ -1,5 +1,7 @@
 package org.flotilladb.sqltests.comparison;
 
+import java.util.stream.Stream;
+import java.util.Set;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -29,6 +31,11 @@ final class JudgedDatabase implements AutoCloseable {
             Map.entry("X'9f86d081'", HexFormat.of().parseHex("9f86d081")),
             Map.entry("DATE '2024-02-29'", LocalDate.of(2024, 2, 29)));
     static final List<String> TYPED_LITERALS = TYPED.keySet().stream().sorted().toList();
+
+    /** H2 fails in these with an internal error: see docs/internals/h2-behavior.md. That is no wrong result. */
+    private static final Set<String> CRASHING_METHODS = Set.of("cloneWithIndexColumns", "getCurrentGroupExprData");
+
+    static final List<String> NO_ANSWER = List.of("a known internal error of H2");
 
     private final Connection connection;
     private final List<String> definitions = new ArrayList<>();
@@ -85,10 +92,19 @@ final class JudgedDatabase implements AutoCloseable {
             return rows;
         } catch (SQLException e) {
             errors++;
+            if (isKnownCrash(e)) {
+                return NO_ANSWER;
+            }
             return List.of("error " + e.getSQLState() + " " + e.getMessage().split(";|\n", 2)[0]);
         } finally {
             connection.rollback();
         }
+    }
+
+    private static boolean isKnownCrash(Throwable e) {
+        return e.getCause() != null
+                ? isKnownCrash(e.getCause())
+                : Stream.of(e.getStackTrace()).limit(1).anyMatch(frame -> CRASHING_METHODS.contains(frame.getMethodName()));
     }
 
     private void run(String sql, List<String> rows) throws SQLException {

@@ -137,7 +137,7 @@ final class JudgedGrammar extends QueryGrammar {
 
     private String aggregate() {
         return oneOf("COUNT(*)", "COUNT(x.b)", "SUM(x.b)", "MIN(x.a)", "MAX(x.a)", "MAX(x.id)", "SUM(DISTINCT x.a)")
-                + (oneIn(4) ? " FILTER (WHERE " + comparison("x") + ")" : "");
+                + (oneIn(4) ? " FILTER (WHERE " + oneOf(comparison("x"), number(2) + " = 1") + ")" : "");
     }
 
     /** Returns a window function that gives the same value to rows that its order does not tell apart. */

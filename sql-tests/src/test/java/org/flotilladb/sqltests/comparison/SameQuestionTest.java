@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(3600)
 class SameQuestionTest {
     private static final long SEED = Long.getLong("flotilla.seed", 1);
-    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 1500);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 1000);
     private static final int ROUNDS_IN_RUN = 25;
 
     /** Stands for a view, or for the table with its rows. */

@@ -18,7 +18,7 @@ final class Verdicts {
     private int errors;
 
     void compare(long seed, JudgedDatabase db, List<String> script, List<String> right, List<String> found) {
-        if (!right.equals(found)) {
+        if (!right.equals(found) && !List.of(right, found).contains(JudgedDatabase.NO_ANSWER)) {
             differences.add(new Difference(
                     script.toString(),
                     "seed " + seed + " lacks " + without(right, found) + ", and has " + without(found, right) + ":\n"

@@ -68,6 +68,7 @@ enum H2Fields {
     QUALIFY_COLUMN("qualifyIndex", "command.query.Select"),
     TOP_FILTERS("topFilters", "command.query.Select"),
     SORTED_BY_INDEX("indexSortedColumns", "command.query.Select"),
+    READS_NO_ROWS("isQuickAggregateQuery", "command.query.Select"),
     SORTED_GROUPS("isGroupSortedQuery", "command.query.Select"),
     JUMPS("isDistinctQuery", "command.query.Select"),
     ORDER("sort", "command.query.Query"),

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.expression.aggregate.Aggregate;
 import java.util.Arrays;
 import java.util.List;
 import org.h2.command.dml.DataChangeStatement;
@@ -20,6 +21,7 @@ final class PlanCorrections {
     static boolean mayApplyTo(Object part) {
         return part instanceof MergeUsing
                 || QuantifiedComparison.replaces(part)
+                || hasFilter(part)
                 || (part instanceof TableFilter filter && !ViewPlans.admitsConditions(filter.getTable()));
     }
 
@@ -38,6 +40,9 @@ final class PlanCorrections {
             H2Fields.FILTER_CONDITION.set(merge.getTargetTableFilter(), null);
         } else if (part instanceof TableFilter filter) {
             correctSearch(session, root, filter);
+        } else if (hasFilter(part)) {
+            // H2 takes COUNT, MIN and MAX from the table or an index if the filter names no column, and ignores it.
+            H2Fields.READS_NO_ROWS.set(H2Expressions.queryOf((Aggregate) part), false);
         } else if (part instanceof CastSpecification) {
             Replacements.installIn(session, (Domain) H2Fields.CAST_DOMAIN.get(part));
         }
@@ -45,6 +50,10 @@ final class PlanCorrections {
             // The tables of the key space do this themselves, also for a cascade.
             Replacements.installIn(session, temporary);
         }
+    }
+
+    private static boolean hasFilter(Object part) {
+        return part instanceof Aggregate aggregate && aggregate.getFilterCondition() != null;
     }
 
     /** The query still checks each condition that the search loses. */

@@ -143,6 +143,14 @@ public final class SqlErrorConverter {
                 ErrorCode.FEATURE_NOT_SUPPORTED_1);
     }
 
+    public static SQLException mistakenJoinColumn() {
+        return new SQLException(
+                "A RIGHT JOIN of a table with itself by USING or NATURAL cannot name a common column without its table:"
+                        + " write the alias of the right side before the column, or use a LEFT JOIN.",
+                "HYC00",
+                ErrorCode.FEATURE_NOT_SUPPORTED_1);
+    }
+
     /** Whether the statement names an object that the catalog does not contain. */
     public static boolean missesObject(SQLException e) {
         return switch (e.getErrorCode()) {

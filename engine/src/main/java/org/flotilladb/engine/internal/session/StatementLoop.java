@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
@@ -227,10 +226,7 @@ final class StatementLoop<T> {
                 throw SqlErrorConverter.twoPhaseCommit();
             }
             if (description.has(Trait.MISTAKES_JOIN_COLUMN)) {
-                throw new SQLFeatureNotSupportedException(
-                        "A RIGHT JOIN of a table with itself by USING or NATURAL cannot name a common column without its table:"
-                                + " write the alias of the right side before the column, or use a LEFT JOIN.",
-                        "0A000");
+                throw SqlErrorConverter.mistakenJoinColumn();
             }
             if (needsRoute()) {
                 route = new DdlRoute(connection, sql, description);
