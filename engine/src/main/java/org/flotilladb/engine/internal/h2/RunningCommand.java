@@ -388,6 +388,10 @@ public final class RunningCommand {
         if (running != null && running.locksLate) {
             CommandTree.visitPlan(running.statement, PlanState::sortLockedRows);
         }
+        if (running != null && running.correctsLate) {
+            // H2 reports no progress for an aggregate that reads no rows.
+            PlanCorrections.applyToAll(session, running.statement);
+        }
     }
 
     /** Called before the first search of a table in a plan. H2 may have made this plan after the start of the statement. */
