@@ -1,7 +1,5 @@
 package org.flotilladb.sqltests.comparison;
 
-import java.util.stream.Stream;
-import java.util.Set;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -14,8 +12,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.engine.ShortcutProbe;
 
 /** Runs the statements of {@link JudgedGrammar}, and returns answers that can be compared. For one thread. */
@@ -104,7 +104,9 @@ final class JudgedDatabase implements AutoCloseable {
     private static boolean isKnownCrash(Throwable e) {
         return e.getCause() != null
                 ? isKnownCrash(e.getCause())
-                : Stream.of(e.getStackTrace()).limit(1).anyMatch(frame -> CRASHING_METHODS.contains(frame.getMethodName()));
+                : Stream.of(e.getStackTrace())
+                        .limit(1)
+                        .anyMatch(frame -> CRASHING_METHODS.contains(frame.getMethodName()));
     }
 
     private void run(String sql, List<String> rows) throws SQLException {

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.expression.aggregate.Aggregate;
 import java.util.Arrays;
 import java.util.List;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.MergeUsing;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.function.CastSpecification;
 import org.h2.index.IndexCondition;
 import org.h2.index.RegularQueryExpressionIndex;
