@@ -14,6 +14,7 @@ import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.CatalogTable;
 import org.flotilladb.engine.internal.table.KeptRows;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.TemporaryTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.TableEngine;
 import org.h2.command.ddl.CreateTableData;
@@ -21,7 +22,7 @@ import org.h2.message.DbException;
 import org.h2.table.Table;
 
 /**
- * Creates the tables of a mirror. H2 calls it for each table. Temporary tables are H2's own. The rows of all others are
+ * Creates the tables of a mirror. H2 calls it for each table. H2 stores the rows of temporary tables. The rows of all others are
  * in the key space. H2 finds this class by its name, which must not change. Stateless.
  */
 public final class FlotillaTableEngine implements TableEngine {
@@ -39,13 +40,13 @@ public final class FlotillaTableEngine implements TableEngine {
             throw DbException.getUnsupportedException(
                     "MATERIALIZED VIEW; create a view, or a table that the application fills");
         }
+        CatalogMirror mirror = CatalogMirror.of(data.session);
         if (data.temporary) {
             if (data.globalTemporary) {
-                CatalogMirror.of(data.session).temporaries().tableCreated();
+                mirror.temporaries().tableCreated();
             }
-            return data.session.getDatabase().getStore().createTable(data);
+            return TemporaryTable.create(data, mirror, mirror.temporaries());
         }
-        CatalogMirror mirror = CatalogMirror.of(data.session);
         if (data.id == CATALOG_ID) {
             return new CatalogTable(data, mirror, AdminSchema::addTo);
         }

@@ -45,7 +45,7 @@ class ShortcutComparisonTest {
             ComparedPlace.CLIENT,
             ComparedPlace.REPLICA);
 
-    /** When H2 has mended this and the next fault, local temporary tables can have the isolation of their session. */
+    /** When H2 has mended this and the next fault, temporary tables need no early snapshot, no ForwardReads and no isolation of their own. */
     @Test
     void h2SnapshotKeepsRowsAfterARollbackToASavepoint() throws SQLException {
         try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {

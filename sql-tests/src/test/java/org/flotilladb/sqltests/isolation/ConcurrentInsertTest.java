@@ -111,6 +111,24 @@ class ConcurrentInsertTest {
         is("3", first.isOver() ? second : first, "SELECT COUNT(*) FROM test");
     }
 
+    private static String upsert(String rows, String key) {
+        return "MERGE INTO test t USING (VALUES " + rows + ") v(id, code) ON t." + key + " = v." + key
+                + " WHEN MATCHED THEN UPDATE SET name = name || '+' WHEN NOT MATCHED THEN INSERT VALUES (v.id, v.code, 'second')";
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ONE_STORE, CLUSTER})
+    void repeatedMergeWritesEachRowOnce(String url) throws Exception {
+        open(url, "Regular");
+        is("1", second, "INSERT INTO test VALUES (3, 30, 'kept')");
+        is("1", first, "INSERT INTO test VALUES (1, 10, 'first')");
+        waits(second, upsert("(9, 90), (3, 30), (2, 20), (1, 10), (7, 70)", "id"));
+        is("ok", first, "COMMIT");
+        assertEquals("5", second.result());
+        is("ok", second, "COMMIT");
+        is("first+ second kept+ second old+", first, "SELECT name FROM test ORDER BY id");
+    }
+
     /** Inserts rows as a batch and returns the results of its statements. */
     private static int[] insert(Connection connection, int... ids) throws SQLException {
         try (PreparedStatement batch = connection.prepareStatement("INSERT INTO test VALUES (?, ?, 'batch')")) {
@@ -225,6 +243,15 @@ class ConcurrentInsertTest {
                 new String[] {
                     "Regular", "MERGE INTO test KEY (id) VALUES (1, 12, 'second')", "1", "1:12:second",
                 },
+                new String[] {"Regular", "MERGE INTO test KEY (code) VALUES (1, 10, 'second')", "1", "1:10:second"},
+                new String[] {"Regular", upsert("(1, 11)", "id"), "1", "1:10:first+"},
+                new String[] {"Regular", upsert("(2, 10)", "code"), "1", "1:10:first+"},
+                new String[] {"Regular", upsert("(1, 10)", "code"), "1", "1:10:first+"},
+                new String[] {
+                    "Regular", "SELECT COUNT(*) FROM FINAL TABLE (" + upsert("(1, 11)", "id") + ")", "1", "1:10:first+"
+                },
+                new String[] {"Regular", upsert("(2, 10)", "id"), "23505", "1:10:first"},
+                new String[] {"Regular", upsert("(1, 11)", "code"), "23505", "1:10:first"},
                 new String[] {
                     "PostgreSQL", "INSERT INTO test VALUES (1, 11, 'second') ON CONFLICT DO NOTHING", "0", "1:10:first"
                 },

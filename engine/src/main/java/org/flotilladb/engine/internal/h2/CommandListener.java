@@ -110,11 +110,18 @@ public final class CommandListener implements DatabaseEventListener {
         return outOfMemory;
     }
 
+    @SuppressWarnings("StringEquality")
     private void starts(RunningCommand outer, String sql) {
         SessionLocal session = (SessionLocal) SESSION.get();
         Command command = session.getCurrentCommand();
-        if (command == null || (outer != null && outer.command == command)) {
-            // H2 repeats the running command after a conflict in a temporary table.
+        // The statement of a trigger leaves the session without a command.
+        if (outer != null
+                && outer.command != null
+                && outer.sql == sql
+                && (command == null || command == outer.command)) {
+            RepeatedRun.undo(outer);
+            command = outer.command;
+        } else if (command == null) {
             return;
         }
         beforeEach.run();

@@ -70,6 +70,13 @@ public final class H2CallContext {
                         && frame.getMethodName().equals("findUserDefinedFunctionWithinPath")));
     }
 
+    /** H2 renews the modification number of a changed table for a commit, and not for a rollback. Many commits are no statement. */
+    public static boolean commits() {
+        return STACK.walk(frames -> frames.filter(frame -> frame.getDeclaringClass() == SessionLocal.class)
+                .limit(2)
+                .anyMatch(frame -> frame.getMethodName().equals("commit")));
+    }
+
     /** The search ends at the driver, because the stack of an application is deep. The name of a method costs more than its class. */
     private static boolean isCalledBy(Predicate<StackWalker.StackFrame> caller) {
         return STACK.walk(

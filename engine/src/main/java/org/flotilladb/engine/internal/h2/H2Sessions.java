@@ -102,6 +102,13 @@ public final class H2Sessions {
         connection.rollback(savepoint);
     }
 
+    /** H2 finds a table there to run its triggers and free its LOBs after a rollback. */
+    @SuppressWarnings("unchecked")
+    public static void addToStore(MVTable table) {
+        ((Map<String, MVTable>) H2Fields.STORED_TABLES.get(table.getDatabase().getStore()))
+                .put(table.getMapName(), table);
+    }
+
     public static Table catalogTable(Database database) {
         return (Table) H2Fields.CATALOG_TABLE.get(database);
     }

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.h2;
 import java.util.Arrays;
 import java.util.List;
 import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.dml.Merge;
 import org.h2.command.dml.MergeUsing;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.aggregate.Aggregate;
@@ -22,6 +23,7 @@ final class PlanCorrections {
         return part instanceof MergeUsing
                 || QuantifiedComparison.replaces(part)
                 || hasFilter(part)
+                || part instanceof MVTable
                 || (part instanceof TableFilter filter && !ViewPlans.admitsConditions(filter.getTable()));
     }
 
@@ -38,8 +40,14 @@ final class PlanCorrections {
             // inserted.
             H2Fields.FILTER_CONDITION.set(merge.getSourceTableFilter(), null);
             H2Fields.FILTER_CONDITION.set(merge.getTargetTableFilter(), null);
+        } else if (part instanceof Merge merge) {
+            MergeColumns.listVisible(merge);
         } else if (part instanceof TableFilter filter) {
             correctSearch(session, root, filter);
+            if (filter.getTable() instanceof MVTable && H2Queries.isReverse(filter)) {
+                // It reads through ForwardReads.
+                RestartingCursor.install(filter);
+            }
         } else if (hasFilter(part)) {
             // H2 takes COUNT, MIN and MAX from the table or an index if the filter names no column, and ignores it.
             H2Fields.READS_NO_ROWS.set(H2Expressions.queryOf((Aggregate) part), false);

@@ -9,6 +9,7 @@ import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
 import org.h2.index.RegularQueryExpressionIndex;
 import org.h2.message.DbException;
+import org.h2.mvstore.db.MVTable;
 import org.h2.table.TableFilter;
 
 /**
@@ -33,7 +34,7 @@ public class RestartingCursor extends IndexCursor {
 
     @Override
     public void setIndex(Index index, boolean reverse) {
-        super.setIndex(index, reverse);
+        super.setIndex(reverse && index.getTable() instanceof MVTable ? new ForwardReads(index) : index, reverse);
         searched = index;
         isReversed = reverse;
     }

@@ -24,11 +24,13 @@ import org.h2.command.ddl.DefineCommand;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.ExecuteProcedure;
 import org.h2.command.dml.Explain;
+import org.h2.command.dml.Merge;
 import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Parameter;
+import org.h2.mvstore.tx.Transaction;
 import org.h2.result.Row;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
@@ -59,6 +61,16 @@ public final class RunningCommand {
     final Command command;
 
     final String sql;
+
+    /** Where {@link RepeatedRun} returns to. */
+    final Transaction h2Transaction;
+
+    final long undoPosition;
+    /** Null unless the statement may be a MERGE, or contain one. */
+    SessionValues valuesBefore;
+    /** Null before the first call of {@link #changes}. */
+    private List<DataChangeStatement> changes;
+
     /** Undoes what {@link CommandListener} has changed for this execution, or null. */
     private Runnable onEnd;
 
@@ -145,6 +157,9 @@ public final class RunningCommand {
         this.statement = statement;
         this.command = command;
         this.sql = sql;
+        this.h2Transaction = command == null ? null : session.getTransaction();
+        this.undoPosition = command == null ? 0 : h2Transaction.setSavepoint();
+        this.valuesBefore = isMerge(statement) ? new SessionValues(session) : null;
     }
 
     // ---- the stack --------------------------------------------------------------------------------------------------
@@ -369,6 +384,31 @@ public final class RunningCommand {
         return runsCode;
     }
 
+    /** Returns the statement if it changes rows, and the changes within its queries. Inner ones come later. */
+    List<DataChangeStatement> changes() {
+        if (changes == null) {
+            changes = new ArrayList<>();
+            CommandTree.visitPlan(statement, part -> {
+                if (part instanceof DataChangeStatement change) {
+                    changes.add(change);
+                }
+            });
+        }
+        return changes;
+    }
+
+    /** Returns the MERGE or REPLACE of this statement that writes a table, or null. */
+    public DataChangeStatement mergeInto(Table table) {
+        return changes().stream()
+                .filter(change -> isMerge(change) && change.getTable().equals(table))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static boolean isMerge(Prepared statement) {
+        return statement instanceof MergeUsing || statement instanceof Merge;
+    }
+
     /** Returns whether another statement of the session has caused this one. */
     public boolean isNested() {
         return session != null && outer != null && outer.session == session;
@@ -422,6 +462,9 @@ public final class RunningCommand {
      */
     public void changeBegins(Table table, StatementTransaction transaction, Object rows) {
         scope = new ReadScope(scope, table, transaction, transaction.mark(), rows);
+        if (valuesBefore == null && statement instanceof Query) {
+            valuesBefore = new SessionValues(session);
+        }
         if (statement instanceof CreateTable) {
             // H2 has planned its query only after the start.
             PlanState.begin(this);

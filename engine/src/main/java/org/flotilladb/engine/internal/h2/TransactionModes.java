@@ -37,8 +37,8 @@ public final class TransactionModes {
     }
 
     /**
-     * Keeps H2 from taking snapshots of local temporary tables. No other session changes them, and H2's snapshots show
-     * rows that the transaction has removed. The level of H2's transaction concerns only H2's own tables.
+     * Keeps H2 from taking snapshots of local temporary tables. No other session changes them, and a snapshot makes
+     * descending searches slow ({@link ForwardReads}). The level of H2's transaction concerns only H2's own tables.
      *
      * @param sharesTables whether global temporary tables may exist, which need their snapshots
      */

@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
+import org.flotilladb.engine.internal.table.TemporaryTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
@@ -16,7 +17,7 @@ import org.h2.table.Table;
  * one, the tables and their committed rows are copied there. Transactions that are still open on this mirror can then
  * neither use the tables nor commit changes of them. Safe for many threads.
  */
-public final class GlobalTemporaryTables {
+public final class GlobalTemporaryTables implements TemporaryTable.SharedTables {
     private static final long MAX_WAIT_MS = 10_000;
 
     private final CatalogMirror mirror;
@@ -47,6 +48,7 @@ public final class GlobalTemporaryTables {
      * Called before a statement that may change the tables, and before the commit of its transaction. The tables are
      * not copied before {@link #release}.
      */
+    @Override
     public void acquire() {
         lock.readLock().lock();
         if (copied) {
@@ -57,6 +59,7 @@ public final class GlobalTemporaryTables {
         }
     }
 
+    @Override
     public void release() {
         lock.readLock().unlock();
     }

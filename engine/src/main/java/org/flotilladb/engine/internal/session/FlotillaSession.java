@@ -256,7 +256,10 @@ public final class FlotillaSession implements MovableSession {
     private boolean runsInParts(StatementDescription statement) {
         return statement.kind() == Kind.PARTS
                 || statement.kind() == Kind.SCRIPT_FILE
-                || (statement.kind() == Kind.OTHER && !statement.parts().isEmpty() && getAutoCommit());
+                || (statement.kind() == Kind.OTHER
+                        && !statement.parts().isEmpty()
+                        && !statement.has(Trait.LACKS_COLUMNS)
+                        && getAutoCommit());
     }
 
     /** The audit log also reports DDL that the guard has refused. */

@@ -9,7 +9,9 @@ import org.flotilladb.engine.internal.activity.StatementShapes;
 import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.internal.h2.ConstantMatches;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.KeptPlan;
+import org.flotilladb.engine.internal.h2.MergeColumns;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
@@ -88,6 +90,18 @@ final class KnownStatements {
 
     /** The caller has passed the gate of the mirror. The guard sees the text in the mode in which this mirror parses it. */
     Known get(String sql) throws SQLException {
+        Known known = described(sql);
+        if (known.description.has(Trait.LACKS_COLUMNS)) {
+            try (FunctionPath path =
+                    known.description.has(Trait.CALLS_ADMIN_FUNCTION) ? new FunctionPath(session) : null) {
+                MergeColumns.substitute(
+                        session, h2.nativeSQL(sql), known.description.parts().getFirst());
+            }
+        }
+        return known;
+    }
+
+    private Known described(String sql) throws SQLException {
         Known found = find(sql);
         boolean isRestricted = (found == null || found.isRestricted) && !guard.check(sql, session.getDatabase());
         if (found != null) {

@@ -12,7 +12,6 @@ import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.mirror.SessionUser;
 import org.flotilladb.engine.internal.table.QueryOptions;
 import org.flotilladb.engine.internal.table.SessionState;
@@ -207,12 +206,7 @@ final class MirrorConnection {
 
     /** Commits the transaction of the user. */
     void commit() throws SQLException {
-        GlobalTemporaryTables acquired = null;
         try {
-            if (usesTemporaries) {
-                mirror.temporaries().acquire();
-                acquired = mirror.temporaries();
-            }
             commitStatement();
         } catch (SQLException e) {
             throw SqlErrorConverter.surfaced(e);
@@ -221,9 +215,6 @@ final class MirrorConnection {
             throw SqlErrorConverter.convert(e).getSQLException();
         } finally {
             transactionEnded();
-            if (acquired != null) {
-                acquired.release();
-            }
         }
     }
 
@@ -231,7 +222,7 @@ final class MirrorConnection {
     void commitStatement() throws SQLException {
         long commits = state.commits();
         try {
-            state.transactionEnds(session);
+            state.commitBeforeH2(session);
             h2.commit();
         } catch (DbException e) {
             throw e.getSQLException();

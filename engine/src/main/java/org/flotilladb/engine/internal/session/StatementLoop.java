@@ -8,6 +8,7 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -152,7 +153,7 @@ final class StatementLoop<T> {
 
         private SessionState state;
         private long commits;
-        /** Whether the transaction had no writes before the statement. */
+        /** Whether the transaction had no writes before the statement, also none of temporary tables. */
         private boolean alone;
         /** Whether no transaction was open before the statement. */
         private boolean first;
@@ -180,10 +181,10 @@ final class StatementLoop<T> {
         }
 
         /** Called when the session is on the mirror where the statement runs. */
-        void begins(SessionState onMirror) {
+        void begins(SessionState onMirror, SessionLocal h2) {
             state = onMirror;
             commits = state.commits();
-            alone = !state.hasWrites();
+            alone = !state.hasWrites() && !(H2Sessions.hasWrittenTemporaryTable(h2) && h2.hasPendingTransaction());
             first = !state.inTransaction();
             knowsCatalog = true;
         }
@@ -348,7 +349,7 @@ final class StatementLoop<T> {
     }
 
     private T runAtTimestamp(Known known, Attempt attempt, RemoteReadReason refusal) throws SQLException {
-        attempt.begins(state());
+        attempt.begins(state(), h2());
         attempt.isFresh = attempt.first && !h2().hasPendingTransaction();
         if (onlyPrepares) {
             return runner.prepare(description, work);

@@ -140,9 +140,13 @@ final class StatementRunner {
         if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
             return withSequences(sql, known, work);
         }
+        // A commit checks the tables itself, and a rollback needs none.
+        boolean ends = statement.has(Trait.CONTROLS_TRANSACTION);
         boolean reads = statement.kind() == Kind.QUERY && !statement.has(Trait.WRITES_IN_QUERY);
         connection.setUsesTemporaries(true);
-        temporaries.acquire();
+        if (!ends) {
+            temporaries.acquire();
+        }
         if (reads) {
             // A query loses nothing if the tables move to another mirror while it runs.
             temporaries.release();
@@ -150,7 +154,7 @@ final class StatementRunner {
         try {
             return withSequences(sql, known, work);
         } finally {
-            if (!reads) {
+            if (!reads && !ends) {
                 temporaries.release();
             }
             connection.setUsesTemporaries(connection.session().hasPendingTransaction());

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Statements;
+import org.flotilladb.engine.internal.h2.MergeColumns;
 import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.flotilladb.engine.internal.h2.SessionDependence;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
@@ -88,7 +89,9 @@ public final class StatementAnalyzer {
             if (error.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
                 throw error;
             }
-            return analyzer.invalid();
+            return error.getErrorCode() == ErrorCode.COLUMN_COUNT_DOES_NOT_MATCH
+                    ? analyzer.withVisibleColumns(h2)
+                    : analyzer.invalid();
         } catch (KeySpaceException | MVStoreException e) {
             throw e;
         } catch (RuntimeException e) {
@@ -107,6 +110,21 @@ public final class StatementAnalyzer {
         return statement instanceof Query || statement instanceof Call || statement instanceof DataChangeStatement
                 ? new StatementAnalyzer(session, "").single(statement).sequences()
                 : null;
+    }
+
+    private StatementDescription withVisibleColumns(JdbcConnection h2) {
+        try {
+            String listed = MergeColumns.listVisible(session, h2.nativeSQL(sql));
+            StatementDescription found = new StatementAnalyzer(session, listed).describe(h2);
+            Set<Trait> all = EnumSet.of(Trait.LACKS_COLUMNS);
+            all.addAll(found.traits());
+            return found.kind() == Kind.PREPARE
+                    ? invalid()
+                    : new StatementDescription(
+                            found.kind(), all, found.tables(), found.ddl(), found.sequences(), List.of(listed));
+        } catch (SQLException | DbException e) {
+            return invalid();
+        }
     }
 
     private StatementDescription invalid() {

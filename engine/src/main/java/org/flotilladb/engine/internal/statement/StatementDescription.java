@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param ddl null unless the statement may change the catalog
  * @param sequences null if the statement takes no values from sequences, except through defaults of columns, functions and triggers
  * @param parts for {@link Kind#PARTS}, the texts that run one after the other; for {@link Kind#OTHER}, those that do so in autocommit
- *     mode, where each must be able to run again after a conflict; for PREPARE and DEALLOCATE, the name; otherwise empty
+ *     mode, where each must be able to run again after a conflict; for PREPARE and DEALLOCATE, the name; see also {@link Trait#LACKS_COLUMNS}
  */
 public record StatementDescription(
         Kind kind,
@@ -75,6 +75,8 @@ public record StatementDescription(
         ONLY_INSERTS,
         /** One MERGE ... USING whose queries neither lock nor write. */
         MERGES_PLAINLY,
+        /** H2 must run its one part instead, which names the visible columns for a MERGE. */
+        LACKS_COLUMNS,
         /** It inserts the rows of a query. */
         COPIES_ROWS,
         /** One UPDATE or DELETE that reads only the rows of its table, without a limit. */

@@ -218,6 +218,8 @@ public final class EntryIndex extends TableIndex implements InsertChecks.Unique 
             byte[] existing = state.locks().newEntry(transaction, key);
             if (existing == null && duplicates) {
                 existing = first(transaction, key);
+            } else if (existing != null && !transaction.buffers(key)) {
+                MergeRaces.check(session, regionTable, true, key, existing);
             }
             if (existing != null) {
                 state.locks().foundDuplicate();

@@ -147,6 +147,13 @@ public final class InsertChecks {
         allow(Scope.NONE, false);
     }
 
+    /** Lets the second run of a MERGE postpone its checks like the first. */
+    void statementRepeats(Command repeated) {
+        if (table != null && command == repeated) {
+            allow(Scope.STATEMENT, false);
+        }
+    }
+
     private void reset() {
         table = null;
         command = null;
@@ -305,6 +312,12 @@ public final class InsertChecks {
                 if (check.key == null) {
                     checkParents(session, check, parents);
                 } else if (known.get(check.key) != null) {
+                    MergeRaces.check(
+                            session,
+                            (KeySpaceTable) check.table,
+                            check.index instanceof EntryIndex,
+                            check.key,
+                            known.get(check.key));
                     given.failsAt(check.taken);
                     throw check.index.duplicate(check.row);
                 }

@@ -13,6 +13,7 @@ import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.ConstraintIndexes;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
+import org.flotilladb.engine.internal.h2.DuplicateKeyUpdate;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.PlanParts;
 import org.flotilladb.engine.internal.h2.QueryStreams;
@@ -227,6 +228,14 @@ public class KeySpaceTable extends TableBase
 
     @Override
     public void addRow(SessionLocal session, Row row) {
+        if (DuplicateKeyUpdate.of(session, this) instanceof DuplicateKeyUpdate clause) {
+            clause.addOrUpdate(row, () -> add(session, row));
+        } else {
+            add(session, row);
+        }
+    }
+
+    private void add(SessionLocal session, Row row) {
         state(session).checks().inserts(row);
         changes.afterEarlierRows(session, () -> writer.add(session, row));
         state(session).countRows(statistics, 1, 1);
@@ -329,6 +338,7 @@ public class KeySpaceTable extends TableBase
 
     @Override
     public void convertInsertRow(SessionLocal session, Row newRow, Boolean overridingSystem) {
+        DuplicateKeyUpdate.rowBegins(session, this);
         changes.afterEarlierRows(session, () -> {
             try (RowSequences.Turns turns =
                     rowSequences.turns(session, newRow, Boolean.FALSE.equals(overridingSystem))) {

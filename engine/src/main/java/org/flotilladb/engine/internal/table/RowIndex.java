@@ -116,6 +116,9 @@ public final class RowIndex extends TableIndex implements InsertChecks.Unique {
         if (!regionTable.state(session).checks().postpones(session, regionTable, this, row, transaction, key)) {
             byte[] existing = regionTable.state(session).locks().newEntry(transaction, key);
             if (existing != null) {
+                if (!transaction.buffers(key)) {
+                    MergeRaces.check(session, regionTable, false, key, existing);
+                }
                 regionTable.state(session).locks().foundDuplicate();
                 throw duplicate(row);
             }

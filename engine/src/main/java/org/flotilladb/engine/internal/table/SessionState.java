@@ -27,6 +27,9 @@ public final class SessionState extends SessionTransaction {
     private final BatchReads batchReads = new BatchReads();
     private final TakenSequenceValues given;
 
+    /** Null before the first write of a temporary table. */
+    private TemporaryCommit temporaryCommit;
+
     /** Whether the open transaction could not move to another mirror after its last statement. */
     private volatile boolean pinsMirror;
 
@@ -105,6 +108,28 @@ public final class SessionState extends SessionTransaction {
     public void statementBegins() {
         given.clear();
         renewTimestamp();
+    }
+
+    /** Called before H2 runs a statement again within its transaction. */
+    void statementRepeats(RunningCommand failed) {
+        checks.statementRepeats(failed.command());
+        locks.group(KeyLocks.Grouping.NONE);
+        renewTimestamp();
+    }
+
+    TemporaryCommit temporaryCommit(SessionLocal session) {
+        if (temporaryCommit == null) {
+            temporaryCommit = new TemporaryCommit(session, this);
+        }
+        return temporaryCommit;
+    }
+
+    /** Commits the key space while H2 can still undo the changes of temporary tables. The commit of H2 must follow. */
+    public void commitBeforeH2(SessionLocal session) {
+        if (temporaryCommit != null) {
+            temporaryCommit.holdSharedTables();
+        }
+        transactionEnds(session);
     }
 
     /** Lets the {@link ShortcutProbe} of a test end this attempt as a large result or a conflict would. */

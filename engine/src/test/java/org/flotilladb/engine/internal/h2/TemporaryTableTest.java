@@ -16,10 +16,12 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.SqlFixture;
+import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Temporary tables survive catalog changes by other processes and sessions. */
@@ -69,18 +71,34 @@ public class TemporaryTableTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
-    void localTableShowsItsOwnChangesAboveReadCommitted(int level) throws SQLException {
-        run(here, "CREATE LOCAL TEMPORARY TABLE X(ID INT PRIMARY KEY) AS VALUES 1, 2, 3");
-        here.setTransactionIsolation(level);
+    @CsvSource({
+        "LOCAL, LOCAL, REPEATABLE READ",
+        "LOCAL, LOCAL, SERIALIZABLE",
+        "LOCAL, GLOBAL, REPEATABLE READ",
+        "LOCAL, GLOBAL, SERIALIZABLE",
+        "GLOBAL, GLOBAL, REPEATABLE READ",
+        "GLOBAL, GLOBAL, SNAPSHOT"
+    })
+    void tableShowsItsOwnChangesAboveReadCommitted(String kind, String otherKind, String level) throws SQLException {
+        run(
+                here,
+                "CREATE " + otherKind + " TEMPORARY TABLE OTHER(ID INT)",
+                "CREATE " + kind
+                        + " TEMPORARY TABLE X(ID INT PRIMARY KEY, V INT UNIQUE) AS VALUES (1, 1), (2, 2), (3, 3)",
+                "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL " + level);
         here.setAutoCommit(false);
 
-        run(here, "SAVEPOINT P", "INSERT INTO X VALUES 4");
+        run(here, "SAVEPOINT P", "INSERT INTO X VALUES (4, 4)");
         check(here, "SELECT ID FROM X ORDER BY ID", "1;2;3;4");
         run(here, "ROLLBACK TO SAVEPOINT P", "DELETE FROM X WHERE ID = 1");
 
         check(here, "SELECT ID FROM X ORDER BY ID", "2;3");
         check(here, "SELECT ID FROM X ORDER BY ID DESC", "3;2");
+        run(here, "INSERT INTO X VALUES (9, 9), (0, NULL)");
+        check(here, "SELECT V FROM X WHERE V BETWEEN 1 AND 20 ORDER BY V DESC", "9;3;2");
+        check(here, "SELECT MIN(ID), MAX(ID), MIN(V), MAX(V), COUNT(*) FROM X", "0,9,2,9,4");
+        run(here, "SET @LAST = (SELECT ID FROM X ORDER BY ID DESC LIMIT 1)");
+        check(here, "SELECT @LAST", "9");
     }
 
     @ParameterizedTest
@@ -154,6 +172,8 @@ public class TemporaryTableTest {
         run(here, "CREATE LOCAL TEMPORARY TABLE X(ID INT)");
         for (Commit commit : List.<Commit>of(
                 SqlSession::commit,
+                session -> run(session, "COMMIT"),
+                session -> run(session, "SET AUTOCOMMIT TRUE"),
                 session -> session.setAutoCommit(true),
                 session -> session.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED))) {
             here.setAutoCommit(false);
@@ -169,6 +189,63 @@ public class TemporaryTableTest {
             run(here, "DELETE FROM X", "DELETE FROM T");
             here.commit();
         }
+    }
+
+    @Test
+    void statementThatRunsAgainAfterItsCommitWritesTemporaryRowOnce() throws SQLException {
+        run(here, "CREATE LOCAL TEMPORARY TABLE X(ID INT)");
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
+        run(here, "INSERT INTO T SELECT ID FROM FINAL TABLE (INSERT INTO X VALUES 1)");
+        check(here, "SELECT ID FROM X", "1");
+
+        writeByTrigger("INSERT INTO X VALUES 2");
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
+        run(here, "INSERT INTO T VALUES 2");
+        check(here, "SELECT ID FROM X ORDER BY ID", "1;2");
+    }
+
+    private void writeByTrigger(String sql) throws SQLException {
+        DURING.set(h2 -> h2.createStatement().execute(sql));
+        run(here, "CREATE TRIGGER NOTED AFTER INSERT ON T FOR EACH ROW CALL '" + During.class.getName() + "'");
+    }
+
+    /** Created by H2. */
+    public static final class During implements Trigger {
+        @Override
+        public void fire(Connection connection, Object[] before, Object[] after) throws SQLException {
+            during(connection);
+        }
+    }
+
+    @Test
+    void commitFailsIfGlobalTableHasMovedWithoutTheRowOfATrigger() throws SQLException {
+        run(here, "CREATE GLOBAL TEMPORARY TABLE X(ID INT)");
+        writeByTrigger("INSERT INTO X VALUES 1");
+        SqlSession beside = fixture.session(process);
+        int tables = 0;
+        for (Commit commit : List.<Commit>of(SqlSession::commit, session -> run(session, "COMMIT"))) {
+            here.setAutoCommit(false);
+            run(here, "INSERT INTO T VALUES 1");
+            run(there, "CREATE TABLE U" + ++tables + "(ID INT)");
+            check(beside, "TABLE U" + tables, "");
+            assertEquals(
+                    "40001",
+                    assertThrows(SQLException.class, () -> commit.of(here)).getSQLState());
+            check(here, "SELECT (SELECT COUNT(*) FROM X), (SELECT COUNT(*) FROM T)", "0,0");
+            here.commit();
+        }
+    }
+
+    @Test
+    void commitOfOnlyTemporaryRowsIsNotRepeatedWithoutThem() throws SQLException {
+        run(here, "CREATE GLOBAL TEMPORARY TABLE X(ID INT)");
+        here.setAutoCommit(false);
+        run(here, "INSERT INTO X VALUES 1");
+        run(there, "CREATE TABLE U(ID INT)");
+        check(fixture.session(process), "TABLE U", "");
+        assertEquals("40001", fails(here, "COMMIT").getSQLState());
+        run(here, "ROLLBACK");
+        check(here, "TABLE X", "");
     }
 
     /** A way to commit. */
