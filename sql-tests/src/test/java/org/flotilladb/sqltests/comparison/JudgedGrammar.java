@@ -250,7 +250,8 @@ final class JudgedGrammar extends QueryGrammar {
         String value = switch (random.nextInt(7)) {
             case 0 -> "COALESCE(x.a, " + anyNumber() + ")";
             case 1 -> "CASE WHEN x.b > 4 THEN x.a ELSE " + anyNumber() + " END";
-            case 2, 3 -> "(SELECT v.c FROM (VALUES (1, {" + constant + "})) v (n, c))";
+            case 3 -> "(SELECT " + anyNumber() + " * v.c FROM (VALUES (1, " + number(8) + ")) v (n, c))";
+            case 2 -> "(SELECT v.c FROM (VALUES (1, {" + constant + "})) v (n, c))";
             case 4 -> "(SELECT SUM(v.c) FROM (SELECT a c FROM t1 UNION ALL SELECT " + anyNumber() + ") v)";
             default -> product("x");
         };

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.util.Arrays;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ final class TypedPlans extends ArrayList<Parameter> {
     private TypedPlans(Prepared untyped) {
         super(untyped.getParameters());
         this.untyped = untyped;
-        this.uses = ParameterUse.of(untyped);
+        this.uses = new ArrayList<>(ParameterUse.of(untyped));
     }
 
     /** Returns the plan for the present values of the parameters, which is usually the given one. */
@@ -78,6 +79,12 @@ final class TypedPlans extends ArrayList<Parameter> {
             }
         }
         Prepared plan = parse(session, withCasts(types));
+        // A cast changes the types around other parameters, as in "? * q.n" where n is a parameter of VALUES.
+        ParameterUse.of(plan).stream().filter(use -> !uses.contains(use)).forEach(uses::add);
+        TypeInfo[] further = neededTypes();
+        if (!Arrays.equals(further, types)) {
+            return planWith(session, command, further);
+        }
         plan.setCommand(command);
         if (plans.size() == MAX_PLANS) {
             plans.removeLast();
