@@ -38,6 +38,7 @@ class CorrectedQueriesTest {
             "(SELECT COUNT(*) FROM t WHERE id IN (1, 5000000000)) = 1",
             "(SELECT COUNT(*) FROM t WHERE id IN (SELECT (id - 1) * 5000000000 + 1 FROM t)) = 1",
             "(SELECT COUNT(*) FILTER (WHERE 1 = 0) FROM t) = 0",
+            "(SELECT COUNT(*) FROM v WHERE (id, id) IN ((7, 1.5), (2.0, 2))) = 1",
             "NOT EXISTS (SELECT 1 FROM latest WHERE id = 1)",
             "NOT EXISTS (SELECT 1 FROM newest WHERE id = 1)");
 

@@ -67,7 +67,7 @@ final class PlanCorrections {
     /** The query still checks each condition that the search loses. */
     private static void correctSearch(SessionLocal session, Object root, TableFilter filter) {
         List<IndexCondition> conditions = H2Queries.indexConditions(filter);
-        boolean hasLostCondition = conditions.removeIf(each -> each.getExpressionQuery() != null
+        conditions.removeIf(each -> each.getExpressionQuery() != null
                 && CommandTree.any(
                         root,
                         part -> QuantifiedComparison.mustNotSearch(part)
@@ -75,7 +75,8 @@ final class PlanCorrections {
         if (filter.getIndex() instanceof RegularQueryExpressionIndex plan
                 && H2Fields.VIEW_MASKS.get(plan) instanceof int[] masks
                 && Arrays.stream(masks).anyMatch(mask -> mask != 0)
-                && (hasLostCondition || !ViewPlans.admitsConditions(filter.getTable()))) {
+                && !Arrays.equals(masks, ViewPlans.masks(filter.getTable(), conditions))) {
+            // The view admits no conditions, or waits for the value of one that the search no longer has.
             conditions.clear();
             filter.setIndex(ViewPlans.own(session, plan, List.of()), false);
         }

@@ -86,8 +86,9 @@ final class JoinInput {
                 }
             }
         }
-        if (filter.getTable() instanceof QueryExpressionTable && usable.size() > 1) {
-            usable.removeIf(SearchValues::isList);
+        if (filter.getTable() instanceof QueryExpressionTable) {
+            // H2 may drop a list of rows from the search, although the plan of the view has parameters for it.
+            usable.removeIf(usable.size() > 1 ? SearchValues::isList : IndexCondition::isCompoundColumns);
         }
         return usable;
     }
