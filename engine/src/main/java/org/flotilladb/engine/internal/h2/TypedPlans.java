@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.Arrays;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.flotilladb.engine.SqlToken;
