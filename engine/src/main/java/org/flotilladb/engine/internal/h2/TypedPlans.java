@@ -107,20 +107,16 @@ final class TypedPlans extends ArrayList<Parameter> {
         String sql = untyped.getSQL();
         StringBuilder text = new StringBuilder();
         int copied = 0;
-        int next = 0;
-        for (SqlToken token : SqlToken.code(sql)) {
-            if (token.kind() == SqlToken.Kind.PARAMETER) {
-                int index = token.text().length() == 1
-                        ? next++
-                        : Integer.parseInt(token.text().substring(1)) - 1;
-                if (types[index] != null) {
-                    text.append(sql, copied, token.start()).append(" CAST(").append(token.text());
-                    types[index]
-                            .getSQL(text.append(" AS "), HasSQL.DEFAULT_SQL_FLAGS)
-                            .append(')');
-                    copied = token.end();
-                }
-            }
+        List<SqlToken> marks = SqlToken.code(sql).stream().filter(token -> token.kind() == SqlToken.Kind.PARAMETER).toList();
+        // The text of {? = CALL ...} lacks its first parameter.
+        int next = size() - marks.size();
+        for (SqlToken mark : marks) {
+            int index = mark.text().length() == 1 ? next++ : Integer.parseInt(mark.text().substring(1)) - 1;
+            String numbered = "?" + (index + 1);
+            text.append(sql, copied, mark.start())
+                    .append(types[index] == null ? numbered : " CAST(" + numbered + " AS " + types[index].getSQL(HasSQL.DEFAULT_SQL_FLAGS) + ")")
+                    .append(' ');
+            copied = mark.end();
         }
         return text.append(sql, copied, sql.length()).toString();
     }
