@@ -76,11 +76,11 @@ class StatementContractTest {
     void preparedStatementKeepsItsTypesWhenItIsPlannedAgain(String cause) throws SQLException {
         statement.execute("INSERT INTO t VALUES (10, 'a')");
         try (PreparedStatement half = connection.prepareStatement("SELECT id * ? FROM t")) {
-            half.setBigDecimal(1, new BigDecimal("0.5"));
-            for (int i = 0; i < 3; i++) {
+            for (Object factor : List.of(new BigDecimal("0.5"), 2, new BigDecimal("0.5"), 2)) {
+                half.setObject(1, factor);
                 try (ResultSet rows = half.executeQuery()) {
                     rows.next();
-                    assertEquals(10L, rows.getObject(1));
+                    assertEquals(factor.equals(2) ? (Object) 20L : new BigDecimal("5.0"), rows.getObject(1));
                 }
                 statement.execute(cause);
             }

@@ -107,14 +107,22 @@ final class TypedPlans extends ArrayList<Parameter> {
         String sql = untyped.getSQL();
         StringBuilder text = new StringBuilder();
         int copied = 0;
-        List<SqlToken> marks = SqlToken.code(sql).stream().filter(token -> token.kind() == SqlToken.Kind.PARAMETER).toList();
+        List<SqlToken> marks = SqlToken.code(sql).stream()
+                .filter(token -> token.kind() == SqlToken.Kind.PARAMETER)
+                .toList();
         // The text of {? = CALL ...} lacks its first parameter.
         int next = size() - marks.size();
         for (SqlToken mark : marks) {
-            int index = mark.text().length() == 1 ? next++ : Integer.parseInt(mark.text().substring(1)) - 1;
+            int index = mark.text().length() == 1
+                    ? next++
+                    : Integer.parseInt(mark.text().substring(1)) - 1;
             String numbered = "?" + (index + 1);
             text.append(sql, copied, mark.start())
-                    .append(types[index] == null ? numbered : " CAST(" + numbered + " AS " + types[index].getSQL(HasSQL.DEFAULT_SQL_FLAGS) + ")")
+                    .append(
+                            types[index] == null
+                                    ? numbered
+                                    : " CAST(" + numbered + " AS " + types[index].getSQL(HasSQL.DEFAULT_SQL_FLAGS)
+                                            + ")")
                     .append(' ');
             copied = mark.end();
         }
