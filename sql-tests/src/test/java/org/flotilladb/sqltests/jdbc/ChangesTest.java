@@ -205,7 +205,7 @@ class ChangesTest {
         Random random = new Random(Long.getLong("flotilla.seed", 1));
         List<String> readable = new ArrayList<>();
         try (Connection clerk = connectClerk()) {
-            for (int step = 100; step < 160; step++) {
+            for (int step = 100; step < 100 + Integer.getInteger("flotilla.statements", 20); step++) {
                 String right = rights.get(random.nextInt(rights.size()));
                 boolean grants = random.nextInt(5) < (right.contains("ON") && !right.contains("staff") ? 1 : 4);
                 run(

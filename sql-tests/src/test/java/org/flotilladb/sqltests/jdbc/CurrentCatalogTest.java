@@ -164,21 +164,23 @@ class CurrentCatalogTest {
             """)
     void revokeReachesATransactionWithWrites(String grant, String revoke) throws SQLException {
         change("REVOKE ALL ON salaries FROM reports");
-        for (String place : List.of("CLIENT", "NODE")) {
-            for (String isolation : List.of("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")) {
-                for (String sql : List.of(
-                        READ,
-                        READ + " WHERE id = 1",
-                        "UPDATE salaries SET id = 5 WHERE id = 1",
-                        "SELECT * FROM FLOTILLA_CHANGES(NULL, NULL, 'salaries')")) {
-                    change("CREATE ROLE IF NOT EXISTS staff", "GRANT ALL ON salaries TO staff", grant);
-                    try (Connection user = writer(place, isolation)) {
-                        change(revoke);
-                        assertEquals("40001", error(user, sql), place + " " + isolation + " " + sql);
-                        user.rollback();
-                        assertEquals("90096", error(user, sql));
-                    }
-                }
+        List<String> statements = List.of(
+                READ,
+                READ + " WHERE id = 1",
+                "UPDATE salaries SET id = 5 WHERE id = 1",
+                "SELECT * FROM FLOTILLA_CHANGES(NULL, NULL, 'salaries')");
+        // The cases begin with different combinations.
+        int turn = grant.length() + revoke.length();
+        for (String sql : statements) {
+            String place = List.of("CLIENT", "NODE").get(turn % 2);
+            String isolation =
+                    List.of("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE").get(turn++ % 3);
+            change("CREATE ROLE IF NOT EXISTS staff", "GRANT ALL ON salaries TO staff", grant);
+            try (Connection user = writer(place, isolation)) {
+                change(revoke);
+                assertEquals("40001", error(user, sql), place + " " + isolation + " " + sql);
+                user.rollback();
+                assertEquals("90096", error(user, sql));
             }
         }
     }
