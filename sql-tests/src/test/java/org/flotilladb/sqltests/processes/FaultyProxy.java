@@ -88,7 +88,11 @@ final class FaultyProxy implements AutoCloseable {
         Socket to = new Socket();
         sockets.add(to);
         try {
-            String inode = inode(from.getPort());
+            String inode = null;
+            // A table that changes while it is read may lack a line.
+            for (int attempt = 0; inode == null && attempt < 3; attempt++) {
+                inode = inode(from);
+            }
             int asker = owner(inode);
             awaitPassage(asker, node);
             to.connect(new InetSocketAddress("127.0.0.1", port));
@@ -165,13 +169,17 @@ final class FaultyProxy implements AutoCloseable {
         return inode != null && opened(pid).contains("socket:[" + inode + "]");
     }
 
-    /** Returns the inode of the socket with this local port, or null. */
-    private static String inode(int port) throws IOException {
-        String local = String.format("%04X", port);
+    /** Returns the inode of the other end of a connection, or null. Connections to different ports can share a local one. */
+    private static String inode(Socket accepted) throws IOException {
+        String local = String.format("%04X", accepted.getPort());
+        String remote = String.format("%04X", accepted.getLocalPort());
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
             for (String line : Files.readAllLines(Path.of(table))) {
                 String[] fields = line.trim().split("\\s+");
-                if (fields.length > 9 && fields[1].endsWith(":" + local) && !fields[9].equals("0")) {
+                if (fields.length > 9
+                        && fields[1].endsWith(":" + local)
+                        && fields[2].endsWith(":" + remote)
+                        && !fields[9].equals("0")) {
                     return fields[9];
                 }
             }
