@@ -240,7 +240,8 @@ public final class GeneratedStatements {
     /** Returns a statement of a transaction that locks rows. It fails if it has to wait. */
     String nextLocking() {
         String lock = " FOR UPDATE " + any("SKIP LOCKED", "SKIP LOCKED", "NOWAIT", "WAIT 0", "");
-        String first = " ORDER BY id" + any("", " DESC") + any(" LIMIT 1", " LIMIT 2", " LIMIT 1 OFFSET 1");
+        // No OFFSET: whether H2 meets the locks of the rows before it depends on its plan.
+        String first = " ORDER BY id" + any("", " DESC") + any(" LIMIT 1", " LIMIT 2");
         return any(
                 "SELECT id FROM item WHERE id = " + id() + lock,
                 "SELECT id FROM item WHERE " + condition() + lock,

@@ -514,8 +514,20 @@ class MembershipScenarioTest {
                             .setEpoch(region().getEpoch())
                             .setPeerId(peer(one).peerId()))
                     .build();
+            boolean[] isBusy = {true};
             long before = peer(other).lastIndex();
-            one.node().run(() -> one.store().region(remove, response -> {}));
+            // The leader first reads its own rows.
+            for (int attempt = 0; isBusy[0] && attempt < 20; attempt++) {
+                pass(attempt == 0 ? 0 : 50);
+                isBusy[0] = false;
+                one.node()
+                        .run(() -> one.store()
+                                .region(
+                                        remove,
+                                        response ->
+                                                isBusy[0] = response.getError().hasBusy()));
+                pass(1);
+            }
             await("the entry is there", () -> peer(other).lastIndex() > before);
             one.crash();
             world.network().healCuts();

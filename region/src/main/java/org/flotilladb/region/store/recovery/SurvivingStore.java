@@ -2,7 +2,7 @@ package org.flotilladb.region.store.recovery;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,7 +49,7 @@ public final class SurvivingStore {
     private final LogStore logs;
     private final KvStore data;
     private final KnownCluster known;
-    private final Map<Region, Boolean> readable = new HashMap<>();
+    private final Map<Region, Boolean> readable = new LinkedHashMap<>();
     private final Environment environment;
 
     /**
