@@ -27,6 +27,13 @@ class CorrectedQueriesTest {
     /** Each is true. */
     static final List<String> FACTS = List.of(
             "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN (TABLE u)) = 3",
+            "(9, NULL) NOT IN ((1, 2), (3, 4))",
+            "(9, NULL) NOT IN (SELECT id, a FROM t)",
+            "(SELECT COUNT(*) FROM SYSTEM_RANGE(1, 30) n WHERE n.X + 0 IN (SELECT '' || s.X FROM SYSTEM_RANGE(1, 30) s)) = 30",
+            "(SELECT COUNT(*) FROM SYSTEM_RANGE(1, 30) n WHERE (n.X, 1) NOT IN (SELECT '' || s.X, 1 FROM SYSTEM_RANGE(1, 30) s)) = 0",
+            "(SELECT COUNT(*) FROM SYSTEM_RANGE(1, 30) n WHERE n.X + 0 IN (SELECT '' || s.X FROM SYSTEM_RANGE(1, 30) s ORDER BY 1 LIMIT 29)) = 29",
+            "((-9, CAST(NULL AS DATE)) IN /* none */ ((1, DATE '2020-01-01'), (3, NULL))) IS FALSE",
+            "((9, NULL) NOT IN ((1, NULL), (3, 4)) AND ((1, NULL) NOT IN ((1, 2), (3, 4))) IS UNKNOWN)",
             "(SELECT COUNT(*) FROM t WHERE (id, a) < ALL (TABLE u)) = 3",
             "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN ((9, NULL), (8, 8))) = 3",
             "(SELECT COUNT(*) FROM t WHERE (id, a) NOT IN ((9, id), (8, 8))) = 3",

@@ -7,6 +7,7 @@ import org.h2.command.dml.Merge;
 import org.h2.command.dml.MergeUsing;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.aggregate.Aggregate;
+import org.h2.expression.condition.ConditionInQuery;
 import org.h2.expression.function.CastSpecification;
 import org.h2.index.IndexCondition;
 import org.h2.index.RegularQueryExpressionIndex;
@@ -48,6 +49,8 @@ final class PlanCorrections {
                 // It reads through ForwardReads.
                 RestartingCursor.install(filter);
             }
+        } else if (part instanceof ConditionInQuery in) {
+            QuantifiedComparison.convertTexts(session, in);
         } else if (hasFilter(part)) {
             // H2 takes COUNT, MIN and MAX from the table or an index if the filter names no column, and ignores it.
             H2Fields.READS_NO_ROWS.set(H2Expressions.queryOf((Aggregate) part), false);
@@ -73,9 +76,9 @@ final class PlanCorrections {
                         part -> QuantifiedComparison.mustNotSearch(part)
                                 && H2Expressions.subquery(part) == each.getExpressionQuery()));
         if (filter.getIndex() instanceof RegularQueryExpressionIndex plan
-                && H2Fields.VIEW_MASKS.get(plan) instanceof int[] masks
-                && Arrays.stream(masks).anyMatch(mask -> mask != 0)
-                && !Arrays.equals(masks, ViewPlans.masks(filter.getTable(), conditions))) {
+                && ViewPlans.hasMasks(plan)
+                && !Arrays.equals(
+                        (int[]) H2Fields.VIEW_MASKS.get(plan), ViewPlans.masks(filter.getTable(), conditions))) {
             // The view admits no conditions, or waits for the value of one that the search no longer has.
             conditions.clear();
             filter.setIndex(ViewPlans.own(session, plan, List.of()), false);

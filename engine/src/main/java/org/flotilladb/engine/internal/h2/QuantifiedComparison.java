@@ -1,10 +1,14 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.h2.command.query.Query;
+import org.h2.command.query.Select;
 import org.h2.command.query.SelectUnion;
 import org.h2.command.query.TableValueConstructor;
 import org.h2.engine.SessionLocal;
@@ -17,8 +21,12 @@ import org.h2.expression.condition.ConditionInArray;
 import org.h2.expression.condition.ConditionInConstantSet;
 import org.h2.expression.condition.ConditionInList;
 import org.h2.expression.condition.ConditionInQuery;
+import org.h2.expression.function.CastSpecification;
 import org.h2.result.ResultInterface;
 import org.h2.table.TableFilter;
+import org.h2.value.DataType;
+import org.h2.value.ExtTypeInfoRow;
+import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueBoolean;
 import org.h2.value.ValueNull;
@@ -26,18 +34,67 @@ import org.h2.value.ValueRow;
 
 /**
  * Takes the place of an IN, ANY or ALL that H2 may answer wrongly. H2 finds a comparison of rows or arrays unknown as soon as it sees a NULL,
- * although {@code (1, 1) = (9, NULL)} is false. And it searches an index where that misses rows: see {@link #mustNotSearch}. Safe for as many threads as the original.
+ * although {@code (1, 1) = (9, NULL)} is false. It searches an index where that misses rows: see {@link #mustNotSearch}. And it looks for a value in the sorted rows of a subquery, although a number may be anywhere among texts. Safe for as many threads as the original.
  */
 public final class QuantifiedComparison extends ReplacedExpression {
     private final boolean comparesRows;
+    private final boolean hasOtherOrder;
 
     QuantifiedComparison(Expression original) {
         super(original);
         comparesRows = comparesRows(original);
+        hasOtherOrder = hasOtherOrder(original);
     }
 
     static boolean replaces(Object part) {
-        return mustNotSearch(part) || comparesRows(part);
+        return mustNotSearch(part) || comparesRows(part) || hasOtherOrder(part);
+    }
+
+    private static boolean hasOtherOrder(Object part) {
+        return part instanceof ConditionInQuery in
+                && !findsInRows(in, H2Expressions.leftOf(in).getType());
+    }
+
+    /** Whether the order of the subquery's rows is that in which they compare with a value of this type. */
+    private static boolean findsInRows(ConditionInQuery in, TypeInfo left) {
+        List<Expression> selected = H2Expressions.subquery(in).getExpressions();
+        List<TypeInfo> fields = left != null && left.getExtTypeInfo() instanceof ExtTypeInfoRow row
+                ? row.getFields().stream().map(Map.Entry::getValue).toList()
+                : Collections.singletonList(left);
+        return IntStream.range(0, selected == null ? 0 : Math.min(fields.size(), selected.size()))
+                .allMatch(i -> keepsOrder(selected.get(i).getType(), fields.get(i)));
+    }
+
+    /** A parameter has no type yet, and neither has an expression that H2 plans only when it runs. */
+    private static boolean keepsOrder(TypeInfo column, TypeInfo value) {
+        return column != null
+                && (!DataType.isCharacterStringType(column.getValueType())
+                        || (value != null
+                                && value.getValueType() != Value.UNKNOWN
+                                && SearchValues.keepsOrder(column, value)));
+    }
+
+    /** Lets a plain subquery convert its texts for the comparison, so that each value on the left need not be compared with all its rows. */
+    static void convertTexts(SessionLocal session, ConditionInQuery in) {
+        TypeInfo left = H2Expressions.leftOf(in).getType();
+        int type = left == null ? Value.UNKNOWN : left.getValueType();
+        if ((DataType.isNumericType(type) || type == Value.UUID)
+                && H2Expressions.subquery(in) instanceof Select select
+                && select.getTopTableFilter() != null
+                && select.getExpressions().size() == 1
+                && DataType.isCharacterStringType(
+                        select.getExpressions().getFirst().getType().getValueType())
+                && !(select.isGroupQuery()
+                        || select.isWindowQuery()
+                        || select.hasOrder()
+                        || ViewPlans.selectsByPlace(select))) {
+            Expression text = select.getExpressions().getFirst();
+            Expression cast = new CastSpecification(
+                            text, type == Value.UUID ? TypeInfo.TYPE_UUID : TypeInfo.TYPE_DECFLOAT)
+                    .optimize(session);
+            H2Fields.JUMPS.set(select, false);
+            CommandTree.replaceOwn(select, each -> each == text ? cast : each);
+        }
     }
 
     /** Returns the predicate of H2 if the part stands for one, and otherwise the part. */
@@ -77,9 +134,22 @@ public final class QuantifiedComparison extends ReplacedExpression {
         return part instanceof ConditionInList || part instanceof ConditionInConstantSet;
     }
 
-    /** H2 is right whenever it finds the predicate true or false, and may know that without reading each candidate. */
+    /** SET plans its expression only when it runs. */
+    @Override
+    public Expression optimize(SessionLocal session) {
+        Expression optimized = original.optimize(session);
+        return optimized == original ? this : optimized;
+    }
+
+    /** Apart from the order of a subquery, H2 is right whenever it finds the predicate true or false, and may know that without reading each candidate. */
     @Override
     public Value getValue(SessionLocal session) {
+        if (hasOtherOrder) {
+            Value left = H2Expressions.leftOf(original).getValue(session);
+            if (!findsInRows((ConditionInQuery) original, left.getType())) {
+                return compareEach(session, left);
+            }
+        }
         Value value = original.getValue(session);
         return comparesRows && value == ValueNull.INSTANCE
                 ? compareEach(session, H2Expressions.leftOf(original).getValue(session))
