@@ -77,6 +77,34 @@ public enum Shortcut {
     HASHED_ROW_NUMBERS,
     /** A subquery returns the value that it had for the same outer values. */
     KEPT_SUBQUERY,
+    /** Each branch of an OR has its own search. */
+    UNION_OF_SEARCHES,
+    /** One search starts or ends at the outermost bound of the branches of an OR. */
+    BOUND_OF_BRANCHES,
+    /** An index is searched for the rows in the list of an IN. */
+    LIST_OF_KEYS,
+    /** The subquery of an EXISTS or IN runs first, and gives the keys for an outer table. */
+    SEMI_JOIN,
+    /** An IN searches its subquery for a value. */
+    PROBED_IN,
+    /** MIN and MAX read only the ends of a range. */
+    ENDS_OF_RANGE,
+    /** A query with GROUP BY and a limit stops after its groups. */
+    GROUPED_PAGE,
+    /** The query of a view gets conditions or a limit from the query that reads it. */
+    ENTERED_VIEW,
+    /** The same for a limit. */
+    LIMIT_IN_VIEW,
+    /** The branches of a UNION ALL get its order and its limit. */
+    LIMIT_IN_UNION,
+    /** A view with ROW_NUMBER stops at the highest number that is wanted. */
+    NUMBERED_PAGE,
+    /** An outer join to a unique key is not read, because nothing uses it. */
+    UNUSED_JOIN,
+    /** The groups of a query are found by their hash codes. */
+    HASHED_GROUPS,
+    /** The hash table of a view is built from the rows that another use of the view has computed, or will need. */
+    SHARED_VIEW,
     /** The Stores omit rows or columns. */
     FILTER_AT_STORES,
     /** The Stores aggregate rows. */

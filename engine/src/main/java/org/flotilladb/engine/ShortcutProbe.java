@@ -46,6 +46,9 @@ public abstract class ShortcutProbe {
         return Restart.NONE;
     }
 
+    /** Called for each entry of an index that any statement reads, and for each row that it aggregates without H2. */
+    protected void readsEntry() {}
+
     public final void install() {
         if (!IS_ENABLED) {
             throw new IllegalStateException("A probe needs -Dflotilla.failPoints=true.");
@@ -81,6 +84,12 @@ public abstract class ShortcutProbe {
 
     public static boolean areLocksExhausted() {
         return IS_ENABLED && installed.exhaustsLocks();
+    }
+
+    public static void atEntry() {
+        if (IS_ENABLED) {
+            installed.readsEntry();
+        }
     }
 
     public static Restart atRow(String user) {

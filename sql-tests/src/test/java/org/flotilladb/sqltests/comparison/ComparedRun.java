@@ -37,7 +37,7 @@ import org.h2.jdbc.JdbcConnection;
 /** The life of one database: each generated statement runs on H2 and on Flotilla, and must have the same outcome. */
 final class ComparedRun implements AutoCloseable {
     /** H2 has faults where it reuses results, plans and cursors, so the reference reuses none. */
-    private static final String REFERENCE = ";OPTIMIZE_REUSE_RESULTS=FALSE;QUERY_CACHE_SIZE=0;OPTIMIZE_IN_LIST=FALSE";
+    static final String REFERENCE = ";OPTIMIZE_REUSE_RESULTS=FALSE;QUERY_CACHE_SIZE=0;OPTIMIZE_IN_LIST=FALSE";
 
     private static final int STATEMENTS_IN_ROUND = 5;
     private static final int RECORDED_EACH = 11;

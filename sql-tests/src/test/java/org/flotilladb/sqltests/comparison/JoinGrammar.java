@@ -10,6 +10,9 @@ final class JoinGrammar {
     static final int TABLES = 4;
     private static final int ROWS = 7;
 
+    /** Ends an inner query into which H2 would pass conditions although they change its rows. */
+    static final String CLOSED = " /* closed */";
+
     /** Columns whose values H2 can compare with one another. */
     private record Family(List<String> types, List<String> values) {}
 
@@ -55,6 +58,7 @@ final class JoinGrammar {
 
     private final Random random;
     private int names;
+    private Family family = FAMILIES.getFirst();
 
     JoinGrammar(Random random) {
         this.random = random;
@@ -74,7 +78,7 @@ final class JoinGrammar {
 
     /** The column {@code k} has a type of one family in all tables, and no index: H2's own searches miss some equal values. */
     List<String> schema() {
-        Family family = any(oneIn(2) ? FAMILIES : FAMILIES.subList(0, 3));
+        family = any(oneIn(2) ? FAMILIES : FAMILIES.subList(0, 3));
         List<String> schema = new ArrayList<>(List.of("SET TIME ZONE 'Europe/Berlin'"));
         for (int table = 0; table < TABLES; table++) {
             schema.add("CREATE TABLE t" + table + " (id " + oneOf("INT PRIMARY KEY", "BIGINT PRIMARY KEY", "INT UNIQUE")
@@ -84,13 +88,40 @@ final class JoinGrammar {
                         + (oneIn(6) ? "NULL" : any(family.values)) + ")");
             }
             schema.add("CREATE INDEX ON t" + table + oneOf(" (a)", " (a, b)", " (b DESC)", " (b, id)"));
+            schema.add("CREATE " + oneOf("", "UNIQUE ") + "INDEX ON t" + table
+                    + oneOf(" (a DESC, id)", " (b, a, id)", " (a, id DESC)"));
         }
         schema.add("CREATE VIEW grouped AS SELECT a id, COUNT(*) a, MAX(b) b, MIN(id) k FROM t0 GROUP BY a");
         return schema;
     }
 
+    /** Indexes for Flotilla alone. */
+    List<String> indexesOfKeys() {
+        return List.of("CREATE INDEX ON t0 (k)", "CREATE INDEX ON t1 (k DESC, a)");
+    }
+
+    /** The same tables with more rows. A column has few values, many, or one that is common among rare ones. */
+    List<String> largeSchema(int rows) {
+        List<String> schema = new ArrayList<>(schema());
+        schema.removeIf(each -> each.startsWith("INSERT"));
+        for (int table = 0; table < TABLES; table++) {
+            schema.add("INSERT INTO t%d SELECT x, %s, %s, NULL FROM SYSTEM_RANGE(1, %d)"
+                    .formatted(table, spread(), spread(), table == 3 ? rows / 100 : rows));
+        }
+        schema.add("ANALYZE");
+        return schema;
+    }
+
+    private String spread() {
+        return oneOf("MOD(x, 5)", "MOD(x * 7, 2000)", "x / 3", "CASE WHEN MOD(x, 10) > 0 THEN 1 ELSE x / 20 END");
+    }
+
     private String small() {
         return oneIn(6) ? "NULL" : Integer.toString(random.nextInt(5));
+    }
+
+    private String key() {
+        return "CAST(" + any(family.values) + " AS " + any(family.types) + ")";
     }
 
     private String number() {
@@ -114,8 +145,95 @@ final class JoinGrammar {
             case 2 ->
                 "MERGE INTO t0 " + alias + " USING (SELECT DISTINCT b FROM " + table() + ") s ON " + alias + ".b "
                         + oneOf("=", "+ 1 =") + " s.b WHEN MATCHED THEN UPDATE SET a = s.b";
+            case 3, 4, 5, 6 -> shortQuery(alias);
             default -> query();
         };
+    }
+
+    /** What applications ask of one table or view. */
+    private String shortQuery(String alias) {
+        String one = alias + "." + oneOf("id", "a", "b");
+        String other = alias + "." + oneOf("id", "a", "b");
+        String direction = oneOf("", " DESC", " NULLS LAST", " DESC NULLS FIRST");
+        String page = " LIMIT 5 OFFSET " + oneOf("0", "1", "?");
+        String where = " WHERE " + (oneIn(4) ? "TRUE" : filter(alias, true))
+                + (oneIn(2) ? " AND " + filter(alias, false) : "");
+        return switch (random.nextInt(10)) {
+            case 6 ->
+                "SELECT %s, %s FROM %s %s%s UNION ALL SELECT %s a, b FROM %s ORDER BY 1%s, 2%s"
+                        .formatted(one, other, table(), alias, where, oneOf("", "DISTINCT"), table(), direction, page);
+            case 5 ->
+                "WITH w AS %s SELECT %s, z.id FROM w %s JOIN w z ON %s%s"
+                        .formatted(innerQuery(), one, alias, link("z", alias), where);
+            case 0 ->
+                "SELECT %s(%s), COALESCE(MAX(%s), 0) + 1 FROM %s %s%s"
+                        .formatted(oneOf("MIN", "MAX"), one, other, table(), alias, where);
+            case 1, 4 ->
+                "SELECT %s, %s, COUNT(*), SUM(z.b) FROM %s %s %s JOIN %s z ON %s%s GROUP BY %1$s, %2$s ORDER BY 1%s, 2 LIMIT %s"
+                        .formatted(
+                                one,
+                                other,
+                                table(),
+                                alias,
+                                oneOf("LEFT", ""),
+                                table(),
+                                link("z", alias),
+                                oneIn(2) ? "" : where,
+                                direction,
+                                oneOf("1", "1 OFFSET 1", "?"));
+            case 7 ->
+                "SELECT %s, %s.id, COUNT(*) FROM t3 %2$s JOIN %s z ON %s GROUP BY %2$s.id ORDER BY 1%s, 2 LIMIT 1"
+                        .formatted(one, alias, table(), link("z", alias), direction);
+            case 2 ->
+                "SELECT %s FROM %s %s LEFT JOIN %s y ON y.%s = %s LEFT JOIN %s z ON z.id = %s%s"
+                        .formatted(
+                                oneOf(one, "COUNT(*)", "z.a"),
+                                table(),
+                                alias,
+                                table(),
+                                oneOf("id", "id", "a"),
+                                other,
+                                table(),
+                                oneOf("y.a", one),
+                                where);
+            case 3 ->
+                "SELECT * FROM (SELECT a, ROW_NUMBER() OVER (ORDER BY %s%s, id) id, id b FROM %s y WHERE %s) %s WHERE %5$s.id %s AND %s"
+                        .formatted(
+                                oneOf("a", "b", "a + b"),
+                                direction,
+                                table(),
+                                filter("y", false),
+                                alias,
+                                oneOf("<= ", "= ", "BETWEEN 2 AND ") + number(),
+                                filter(alias, false));
+            default ->
+                "SELECT %s, %s FROM %s %s%s ORDER BY 1%s, 2%s"
+                        .formatted(one, other, oneIn(3) ? table() : innerQuery(), alias, where, direction, page);
+        };
+    }
+
+    private String innerQuery() {
+        String plain = "SELECT id, a, b, k FROM " + table() + " y WHERE " + filter("y", false);
+        String window = oneOf("RANK()", "SUM(id)") + " OVER (PARTITION BY " + oneOf("a", "a, b", "b") + " ORDER BY id)";
+        String sql = switch (random.nextInt(7)) {
+            case 0 ->
+                "SELECT id, a, b, NULL k FROM %s %s SELECT %s, a, b, NULL FROM %s %s"
+                        .formatted(
+                                table(),
+                                oneOf("UNION ALL", "UNION ALL", "UNION", "EXCEPT", "INTERSECT"),
+                                oneOf("id", "id", "id + 1", "CAST(id AS BIGINT)"),
+                                table(),
+                                oneOf("", "", "WHERE a > ?"));
+            case 1 -> "SELECT " + window + " id, a, b, k FROM " + table();
+            case 2 -> plain + " QUALIFY " + window + " < 3" + CLOSED;
+            case 3 ->
+                "SELECT MAX(id) id, a, " + oneOf("b", "COUNT(b) b") + ", NULL k FROM " + table() + " GROUP BY a, b"
+                        + oneOf("", " HAVING COUNT(*) < 2");
+            case 4 -> "SELECT DISTINCT a + 1 id, a, b, NULL k FROM " + table();
+            case 5 -> "SELECT * FROM " + innerQuery() + " y WHERE " + filter("y", false);
+            default -> plain;
+        };
+        return "(" + sql + ")";
     }
 
     private String query() {
@@ -174,6 +292,7 @@ final class JoinGrammar {
             case 0 -> "(SELECT id, a, b, k FROM " + table() + " y WHERE " + filter("y", false) + ")";
             case 1 -> "(SELECT id, a, b, k FROM " + table() + " ORDER BY id LIMIT 4)";
             case 2 -> "(SELECT g.id, g.a, g.b, y.k FROM grouped g JOIN " + table() + " y ON y.id = g.k)";
+            case 3 -> innerQuery();
             default -> table();
         };
         return source + " " + alias;
@@ -198,14 +317,35 @@ final class JoinGrammar {
 
     private String filter(String alias, boolean mayHaveQuery) {
         String column = alias + "." + oneOf("id", "a", "b");
-        return switch (random.nextInt(mayHaveQuery ? 11 : 8)) {
+        String second = alias + "." + oneOf("id", "a", "b");
+        return switch (random.nextInt(mayHaveQuery ? 21 : 12)) {
             case 0 -> column + oneOf(" IS NULL", " IS NOT NULL", " IS DISTINCT FROM 1");
             case 1 -> column + oneOf(" IN (", " NOT IN (") + number() + ", " + number() + ")";
             case 2 -> column + oneOf(" BETWEEN ", " NOT BETWEEN ") + number() + " AND 4";
             case 3 -> "COALESCE(" + column + ", 0) < 3";
-            case 8 -> oneOf("", "NOT ") + "EXISTS " + subquery("%s.a", alias);
-            case 9 -> column + oneOf(" IN ", " NOT IN ") + subquery("%s.b", alias);
-            case 10 -> column + oneOf(" = ", " <= ") + subquery("MAX(%s.id)", alias);
+            case 8 -> "(" + filter(alias, mayHaveQuery) + " OR " + second + " = " + number() + ")";
+            case 9 ->
+                "(" + oneOf("? IS NULL", "? < 2") + " OR " + column + oneOf(" = ", " = ", " > ", " <= ") + number()
+                        + ")";
+            case 10 ->
+                "(%s %s %s OR %1$s = %s AND %s > %s)"
+                        .formatted(column, oneOf(">", "<"), number(), number(), second, number());
+            case 11 ->
+                "(%s, %s) IN ((%s, %s), (%s, 1), (1, 2))".formatted(column, second, number(), number(), number());
+            case 12, 13 -> oneOf("", "", "NOT ") + "EXISTS " + subquery("%s.a", alias);
+            case 14, 15 -> column + oneOf(" IN ", " IN ", " NOT IN ") + subquery("%s.b", alias);
+            case 16 ->
+                "(%s, %s) IN (SELECT y.a, y.id FROM %s y WHERE %s)"
+                        .formatted(column, second, table(), filter("y", false));
+            case 18 ->
+                "EXISTS (SELECT 1 FROM %s w WHERE w.k = %s.k AND w.b = %s)"
+                        .formatted(table(), alias, oneOf(column, number()));
+            case 19 -> "(%s.k %s %s OR %1$s.k = %s AND %s > 1)".formatted(alias, oneOf("<", ">"), key(), key(), column);
+            case 20 ->
+                oneOf(
+                        "(%s, %s) IN (VALUES (1, ?), (2, 2), (3, NULL))".formatted(column, second),
+                        number() + " IN " + subquery("%s.b", alias));
+            case 17 -> column + oneOf(" = ", " <= ") + subquery("MAX(%s.id)", alias);
             default -> column + oneOf(" = ", " > ", " <= ", " <> ") + number();
         };
     }
@@ -213,7 +353,8 @@ final class JoinGrammar {
     private String subquery(String value, String outer) {
         List<String> aliases = new ArrayList<>();
         String from = join(aliases, oneIn(4) ? 2 : 1);
-        String condition = oneIn(5) ? filter(any(aliases), false) : link(any(aliases), outer);
+        String condition = (oneIn(4) ? "TRUE" : link(any(aliases), outer))
+                + (oneIn(2) ? " AND " + filter(any(aliases), false) : "");
         String alias = any(aliases);
         String rest = " FROM " + from + " WHERE " + condition;
         String key = alias + "." + oneOf("id", "a", "b");

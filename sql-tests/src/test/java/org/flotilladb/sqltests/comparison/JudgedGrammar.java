@@ -5,6 +5,7 @@ import static org.flotilladb.sqltests.comparison.JudgedDatabase.withLiterals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.flotilladb.sqltests.comparison.QueryGrammar.Rows;
 
 /**
  * Generates the statements for the judges that are not H2, so it also has the forms that H2 answers wrongly. A constant in braces may
@@ -93,6 +94,34 @@ final class JudgedGrammar extends QueryGrammar {
             case 0 -> " OFFSET " + number(5) + " ROWS";
             case 1 -> " OFFSET " + number(3) + " ROWS FETCH FIRST " + (1 + random.nextInt(maxRows)) + " ROWS WITH TIES";
             default -> super.limit(maxRows);
+        };
+    }
+
+    /** Returns a query of one table that an index can shorten. {@link JoinGrammar#CLOSED} marks the end of an inner query. */
+    String shortQuery(String table) {
+        String column = column("x");
+        String where = " WHERE "
+                + switch (random.nextInt(4)) {
+                    case 0 ->
+                        "(%s > %s OR %1$s = %s AND x.id > %s)".formatted(column, anyNumber(), anyNumber(), number(9));
+                    case 1 -> "(%s = 1 OR %s = %s)".formatted(number(2), column, anyNumber());
+                    default -> cheapCondition();
+                };
+        String page = " ORDER BY 1" + oneOf("", " DESC") + ", 2 OFFSET " + number(3) + " ROWS FETCH FIRST 2 ROWS ONLY";
+        String view = "SELECT id, a, b, s FROM " + table;
+        return switch (random.nextInt(8)) {
+            case 5 ->
+                "SELECT %s, x.id FROM %s x%s UNION ALL SELECT a, id FROM t2%s".formatted(column, table, where, page);
+            case 0 -> "SELECT MIN(%s), MAX(%s) FROM %s x%s".formatted(column, column("x"), table, where);
+            case 1 -> "SELECT %s, COUNT(*) FROM %s x%s GROUP BY %1$s%s".formatted(column, table, where, page);
+            case 2 -> "SELECT x.id FROM t1 x LEFT JOIN %s y ON y.id = %s%s".formatted(table, column, where);
+            case 3 ->
+                "SELECT x.id, x.b FROM (SELECT id, a, ROW_NUMBER() OVER (ORDER BY a, id) b, s FROM %s%s) x WHERE x.b <= %s"
+                        .formatted(table, JoinGrammar.CLOSED, number(9));
+            case 4 ->
+                "WITH w AS (%s%s) SELECT x.id, y.id FROM w x JOIN w y ON y.b = %s"
+                        .formatted(view, JoinGrammar.CLOSED, column);
+            default -> "SELECT %s, x.id FROM (%s%s) x%s%s".formatted(column, view, JoinGrammar.CLOSED, where, page);
         };
     }
 

@@ -1,10 +1,15 @@
 package org.flotilladb.sqltests.comparison;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.sqltests.comparison.QueryGrammar.Rows;
 import org.junit.jupiter.api.AfterEach;
@@ -38,6 +43,8 @@ class SameQuestionTest {
     @Test
     void eachFormOfAQuestionHasTheSameAnswer() throws SQLException {
         Verdicts verdicts = new Verdicts();
+        Map<Shortcut, Long> before =
+                PlanComparisonTest.OF_SHORT_QUERIES.stream().collect(Collectors.toMap(each -> each, Shortcut::uses));
         for (long seed = SEED; verdicts.needMore(STATEMENTS); seed++) {
             Random random = JudgedDatabase.begin(seed);
             JudgedGrammar grammar = new JudgedGrammar(random, JudgedGrammar.tables(), false);
@@ -51,6 +58,7 @@ class SameQuestionTest {
                             outerAndStoredCondition(grammar).withoutParameters(),
                             outerAndStoredCondition(grammar).withoutParameters(),
                             mergeAndItsSteps(grammar).withoutParameters(),
+                            indexedAndPlainTable(grammar),
                             partsAndWhole(grammar).withoutParameters(),
                             parametersAndLiterals(grammar))) {
                         List<String> script = new ArrayList<>(forms.plain);
@@ -63,6 +71,8 @@ class SameQuestionTest {
             }
         }
         verdicts.assertNoDifference();
+        // The few statements of CI miss some.
+        before.forEach((each, uses) -> assertTrue(STATEMENTS < 20_000 || each.uses() > uses, each + " is not reached"));
     }
 
     private static List<String> literal(List<String> script) {
@@ -100,6 +110,18 @@ class SameQuestionTest {
                         grammar.oneIn(3)
                                 ? "WITH w AS (" + inner + ") " + outer.replace(INNER, "w")
                                 : outer.replace(INNER, "(" + inner + ")")));
+    }
+
+    /** A copy has no index, so its queries read all rows. */
+    private static Forms indexedAndPlainTable(JudgedGrammar grammar) {
+        String table = grammar.any(QueryGrammar.TABLES);
+        String query = grammar.shortQuery(INNER);
+        return new Forms(
+                List.of(
+                        "INSERT INTO kept TABLE " + table,
+                        JudgedDatabase.withLiterals(
+                                query.replace(INNER, "kept").replace(JoinGrammar.CLOSED, " OFFSET 0 ROWS"))),
+                List.of(query.replace(INNER, table)));
     }
 
     private static Forms parametersAndLiterals(JudgedGrammar grammar) {

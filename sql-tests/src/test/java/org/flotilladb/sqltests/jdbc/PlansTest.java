@@ -141,6 +141,38 @@ public class PlansTest {
         assertTrue(plan.contains("/* PRODUCTS: estimated 500 rows in 1 search, 5 kept */"), plan);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            EXISTS (SELECT 1 FROM products p WHERE CAST(p.code AS CHAR(9)) = c.code AND p.id = 5)
+            code IN (SELECT CAST(code AS CHAR(9)) FROM products WHERE id = 5)
+            """)
+    void searchForACharFindsTheTextWithoutItsBlanks(String condition) throws SQLException {
+        rows(
+                db,
+                "CREATE TABLE IF NOT EXISTS codes(id INT PRIMARY KEY, code VARCHAR(9) UNIQUE) AS SELECT x, 'P' || x FROM SYSTEM_RANGE(1, 9000)");
+        assertEquals(List.of("5"), rows(db, "SELECT id FROM codes c WHERE " + condition));
+    }
+
+    @Test
+    void explainCountsTheRowsThatAQueryReadsAndDoesNotFind() throws SQLException {
+        String plan = explain(db, "SELECT id FROM sales ORDER BY cents, id LIMIT 10");
+        assertTrue(plan.contains("found 10 rows in 1 search, read 19,990 others"), plan);
+    }
+
+    @Test
+    void withQueryThatIsNamedTwiceRunsOnce() throws SQLException {
+        String plan = explain(
+                db,
+                "WITH w AS (SELECT cents + 1 c, COUNT(*) n FROM sales GROUP BY cents + 1) SELECT COUNT(*) FROM w a JOIN w b ON b.n = a.c");
+        assertEquals(
+                1,
+                Pattern.compile("SALES: estimated [^*]*found [1-9]")
+                        .matcher(plan)
+                        .results()
+                        .count(),
+                plan);
+    }
+
     @Test
     void jsonArrayStillTakesAllRowsOfItsSubquery() throws SQLException {
         assertEquals(List.of("[1,2]"), rows(db, "SELECT JSON_ARRAY((SELECT id FROM shops WHERE id < 3 ORDER BY id))"));

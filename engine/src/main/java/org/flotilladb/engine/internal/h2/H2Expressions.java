@@ -4,11 +4,13 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
 import org.h2.expression.Expression;
+import org.h2.expression.ExpressionList;
 import org.h2.expression.Subquery;
 import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.analysis.DataAnalysisOperation;
@@ -97,6 +99,22 @@ public final class H2Expressions {
         return compareType(in) == Comparison.EQUAL
                 && !H2Fields.IN_COMPARES_ALL.isSet(in)
                 && !in.isWhenConditionOperand();
+    }
+
+    /** The same, and without NOT. */
+    public static boolean isPlainIn(ConditionInQuery in) {
+        return testsEquality(in) && !isNegated(in);
+    }
+
+    public static List<Expression> operands(Expression expression) {
+        return IntStream.range(0, expression.getSubexpressionCount())
+                .mapToObj(expression::getSubexpression)
+                .toList();
+    }
+
+    /** The fields of a row, or else the expression itself. */
+    public static List<Expression> fieldsOf(Expression value) {
+        return value instanceof ExpressionList row && !row.isArray() ? operands(row) : List.of(value);
     }
 
     public static Expression leftOf(Expression in) {

@@ -2,10 +2,13 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.analysis.DataAnalysisOperation;
 import org.h2.expression.function.table.TableFunction;
 import org.h2.index.Cursor;
 import org.h2.index.IndexCondition;
@@ -21,6 +24,7 @@ import org.h2.table.RangeTable;
 import org.h2.table.Table;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
+import org.h2.value.ValueRow;
 
 /** The private parts of H2's queries, searches and results. Stateless. */
 public final class H2Queries {
@@ -150,6 +154,45 @@ public final class H2Queries {
     public static void setRows(LocalResult result, ResultExternal rows, long count) {
         H2Fields.EXTERNAL_ROWS.set(result, rows);
         H2Fields.ROW_COUNT.set(result, count);
+    }
+
+    /** Replaces the map of the groups of a query that has begun to run, before its first row. */
+    public static void setGroups(Select select, TreeMap<ValueRow, Object[]> groups) {
+        H2Fields.GROUPS.set(select.getGroupDataIfCurrent(true), groups);
+    }
+
+    public static void setOrder(Query query, SortOrder order) {
+        H2Fields.ORDER.set(query, order);
+    }
+
+    public static void setColumnCount(Query query, int count) {
+        H2Fields.COLUMN_COUNT.set(query, count);
+    }
+
+    /** The expressions of PARTITION BY. */
+    @SuppressWarnings("unchecked")
+    public static List<Expression> partition(DataAnalysisOperation window) {
+        return Objects.requireNonNullElse(
+                (List<Expression>) H2Fields.PARTITION.get(window.getOverCondition()), List.of());
+    }
+
+    public static boolean hasQualify(Select select) {
+        return (Integer) H2Fields.QUALIFY_COLUMN.get(select) >= 0;
+    }
+
+    /** Whether anything in a query names a column of one of its tables, apart from the ON of that table and of some others. */
+    public static boolean usesColumns(Select select, TableFilter filter, List<TableFilter> ignored) {
+        List<Expression> conditions =
+                ignored.stream().map(TableFilter::getJoinCondition).toList();
+        ignored.forEach(TableFilter::removeJoinCondition);
+        try {
+            return CommandTree.anyWithin(
+                    select, part -> part instanceof ExpressionColumn column && column.getTableFilter() == filter);
+        } finally {
+            for (int i = 0; i < ignored.size(); i++) {
+                H2Fields.JOIN_CONDITION.set(ignored.get(i), conditions.get(i));
+            }
+        }
     }
 
     public static boolean hasHaving(Select select) {

@@ -11,6 +11,8 @@ import org.h2.index.QueryExpressionIndex;
 import org.h2.index.RecursiveIndex;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
+import org.h2.value.TypeInfo;
+import org.h2.value.Value;
 
 /** Recognizes a planned query that reads one row by a unique key, also through views. It needs no care for its result. Stateless. */
 public final class KeyLookups {
@@ -37,6 +39,14 @@ public final class KeyLookups {
     public static boolean isEquality(IndexCondition condition) {
         return condition.getCompareType() == Comparison.EQUAL
                 || condition.getCompareType() == Comparison.EQUAL_NULL_SAFE;
+    }
+
+    /** Whether two types compare without a conversion, so that a value of one equals at most one value of the other. */
+    public static boolean areAlike(TypeInfo one, TypeInfo other) {
+        int type = one.getValueType();
+        return SearchValues.isInteger(type)
+                ? SearchValues.isInteger(other.getValueType())
+                : type == other.getValueType() && type != Value.ROW && type != Value.ARRAY && type != Value.ENUM;
     }
 
     /** A unique index may have many rows with NULL. */

@@ -27,6 +27,8 @@ final class LikeMatch extends CancellableMatch {
     private final boolean isNegated;
     private final boolean ignoresCase;
     private final CompareMode mode;
+    /** Whether a character equals no other one. */
+    private final boolean isExact;
 
     /** Null if the pattern depends on the row. */
     private final Parsed constant;
@@ -36,6 +38,7 @@ final class LikeMatch extends CancellableMatch {
         this.isNegated = H2Fields.IS_NEGATED.isSet(original);
         this.ignoresCase = H2Fields.IGNORES_CASE.isSet(original);
         this.mode = (CompareMode) H2Fields.COMPARE_MODE.get(original);
+        this.isExact = !ignoresCase && mode.getName().equals(CompareMode.OFF);
         this.constant = H2Fields.HAS_CONSTANT_PATTERN.isSet(original) ? parsed() : null;
     }
 
@@ -157,7 +160,12 @@ final class LikeMatch extends CancellableMatch {
                 return false;
             } else {
                 symbol = afterAny;
-                at = ++resumeAt;
+                boolean skips = isExact && pattern.types[symbol] != ONE;
+                resumeAt = skips ? text.toString().indexOf(pattern.text.charAt(symbol), resumeAt + 1) : resumeAt + 1;
+                if (resumeAt < 0) {
+                    return false;
+                }
+                at = resumeAt;
             }
         }
         // H2 has joined adjacent % into one.

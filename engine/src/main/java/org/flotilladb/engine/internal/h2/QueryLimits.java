@@ -2,8 +2,10 @@ package org.flotilladb.engine.internal.h2;
 
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.BinaryOperation;
 import org.h2.expression.Expression;
 import org.h2.expression.Parameter;
+import org.h2.expression.function.CastSpecification;
 import org.h2.value.DataType;
 import org.h2.value.Value;
 
@@ -16,7 +18,7 @@ public record QueryLimits(long offset, long fetch) {
     /** Small enough that a sum of two limits does not overflow. */
     public static final long ALL = Long.MAX_VALUE / 2;
 
-    /** Returns null if the limits are computed, in percent, or invalid. H2 then decides. */
+    /** Returns null if the limits depend on more than parameters, are in percent, or invalid. H2 then decides. */
     public static QueryLimits of(Query query, SessionLocal session) {
         long offset = query.getOffset() == null ? 0 : count(query.getOffset(), session);
         long fetch = query.getFetch() == null ? ALL : count(query.getFetch(), session);
@@ -24,10 +26,18 @@ public record QueryLimits(long offset, long fetch) {
     }
 
     private static long count(Expression limit, SessionLocal session) {
-        Value value = limit.isConstant() || limit instanceof Parameter ? limit.getValue(session) : null;
+        Value value = isPlain(limit) ? limit.getValue(session) : null;
         boolean isWhole =
                 value != null && DataType.isNumericType(value.getValueType()) && value.getValueType() <= Value.BIGINT;
         return isWhole ? Math.min(value.getLong(), ALL) : -1;
+    }
+
+    /** The planner gives a view the sum of an offset and a limit. */
+    private static boolean isPlain(Expression limit) {
+        return limit.isConstant()
+                || limit instanceof Parameter
+                || ((limit instanceof BinaryOperation || limit instanceof CastSpecification)
+                        && H2Expressions.operands(limit).stream().allMatch(QueryLimits::isPlain));
     }
 
     /** The number of rows up to the last one that the query returns. */

@@ -113,7 +113,7 @@ public final class QueryStreams {
         return isUnchanged;
     }
 
-    private static boolean needsNoConversion(TypeInfo from, TypeInfo to) {
+    public static boolean needsNoConversion(TypeInfo from, TypeInfo to) {
         return switch (from.getValueType()) {
             case Value.NULL -> true;
             case Value.CHAR, Value.BINARY, Value.ENUM, Value.ARRAY, Value.ROW -> from.equals(to);

@@ -40,7 +40,8 @@ public class RestartingCursor extends IndexCursor {
     }
 
     @Override
-    public void prepare(SessionLocal session, ArrayList<IndexCondition> conditions) {
+    public void prepare(SessionLocal session, ArrayList<IndexCondition> all) {
+        ArrayList<IndexCondition> conditions = present(session, all);
         // H2 forgets the last search only in its own find(), which subclasses replace.
         LAST_SEARCH.set((IndexCursor) this, (Cursor) null);
         if (searched instanceof RegularQueryExpressionIndex) {
@@ -69,6 +70,17 @@ public class RestartingCursor extends IndexCursor {
             }
             super.prepare(session, withoutLists(conditions));
         }
+    }
+
+    private static ArrayList<IndexCondition> present(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        for (int i = 0; i < conditions.size(); i++) {
+            if (SearchValues.isAbsent(session, conditions.get(i))) {
+                ArrayList<IndexCondition> others = new ArrayList<>(conditions);
+                others.removeIf(each -> SearchValues.isAbsent(session, each));
+                return others;
+            }
+        }
+        return conditions;
     }
 
     private static ArrayList<IndexCondition> withoutLists(ArrayList<IndexCondition> conditions) {

@@ -35,6 +35,16 @@ public final class SearchValues {
 
     private SearchValues() {}
 
+    /** The value of a start or an end that holds only for some searches. */
+    public interface OptionalBound {
+        boolean applies(SessionLocal session);
+    }
+
+    /** Returns whether a condition is such a bound, and does not hold now. */
+    public static boolean isAbsent(SessionLocal session, IndexCondition condition) {
+        return condition.getExpression() instanceof OptionalBound bound && !bound.applies(session);
+    }
+
     /** Returns whether a condition is an IN, or a comparison with ANY. */
     public static boolean isList(IndexCondition condition) {
         int type = condition.getCompareType();
@@ -69,7 +79,7 @@ public final class SearchValues {
                 || (isInteger(type) && isInteger(own));
     }
 
-    private static boolean isInteger(int type) {
+    static boolean isInteger(int type) {
         return DataType.isNumericType(type) && type <= Value.BIGINT;
     }
 

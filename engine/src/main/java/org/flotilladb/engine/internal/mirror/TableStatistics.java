@@ -217,19 +217,12 @@ public final class TableStatistics {
             this.prefix = prefix;
         }
 
-        private byte[] key(long number) {
-            return new KeyBytes(prefix).addSigned(number).toBytes();
-        }
-
-        private byte[] keyAfter(long number) {
-            return number == Long.MAX_VALUE ? KeyBytes.after(prefix) : key(number + 1);
-        }
-
         @Override
         public void read(long first, int expectedRows, Visitor visitor) {
             KeyTransaction reader = database.transactions().reader();
             try {
-                KeyCursor cursor = reader.scan(key(first), KeyBytes.after(prefix), false, expectedRows);
+                KeyCursor cursor =
+                        reader.scan(KeyBytes.withSigned(prefix, first), KeyBytes.after(prefix), false, expectedRows);
                 boolean more = true;
                 while (more && !job.isClosed() && cursor.next()) {
                     byte[] value = cursor.value();
@@ -245,8 +238,7 @@ public final class TableStatistics {
         public Long last(long highest) {
             KeyTransaction reader = database.transactions().reader();
             try {
-                KeyCursor cursor = reader.scan(prefix, keyAfter(highest), true, 1);
-                return !job.isClosed() && cursor.next() ? KeyBytes.signedAt(cursor.key(), prefix.length) : null;
+                return job.isClosed() ? null : TableSampler.outermost(reader, prefix, true, highest);
             } finally {
                 reader.rollback();
             }

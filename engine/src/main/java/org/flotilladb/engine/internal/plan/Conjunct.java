@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.h2.engine.SessionLocal;
@@ -94,19 +95,42 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
         };
     }
 
-    /** Returns the conditions that all branches share, and for each table an OR of what the branches say about it alone. */
-    private static List<Expression> impliedByOr(RunningCommand running, Expression condition) {
-        List<Expression> alternatives = operands(condition, false);
-        if (alternatives.size() < 2 || alternatives.size() > MAX_BRANCHES) {
-            return List.of();
-        }
+    /** Returns the conditions of each branch if this is an OR with at most so many, and otherwise none. */
+    List<List<Conjunct>> branches(RunningCommand running, int maxBranches) {
+        return branches(running, expression, maxBranches);
+    }
+
+    private static List<List<Conjunct>> branches(RunningCommand running, Expression condition, int maxBranches) {
+        List<Expression> alternatives = operands(condition, false).stream()
+                .flatMap(Conjunct::equalities)
+                .toList();
         List<List<Conjunct>> branches = new ArrayList<>();
-        for (Expression alternative : alternatives) {
-            branches.add(operands(alternative, true).stream()
+        for (int i = 0; alternatives.size() > 1 && alternatives.size() <= maxBranches && i < alternatives.size(); i++) {
+            branches.add(operands(alternatives.get(i), true).stream()
                     .map(each -> implied(running, each))
-                    .filter(each -> !each.facts.hasQuery)
                     .collect(Collectors.toCollection(ArrayList::new)));
         }
+        return branches;
+    }
+
+    /** H2 turns {@code a = x OR b = x} into {@code x IN (a, b)}. */
+    private static Stream<Expression> equalities(Expression branch) {
+        if (!(branch instanceof ConditionInList) || H2Expressions.isNegated(branch)) {
+            return Stream.of(branch);
+        }
+        List<Expression> values = H2Expressions.operands(branch).subList(1, branch.getSubexpressionCount());
+        return values.stream().anyMatch(ExpressionColumn.class::isInstance)
+                ? values.stream().map(each -> new Comparison(Comparison.EQUAL, each, branch.getSubexpression(0), false))
+                : Stream.of(branch);
+    }
+
+    /** Returns the conditions that all branches share, and for each table an OR of what the branches say about it alone. */
+    private static List<Expression> impliedByOr(RunningCommand running, Expression condition) {
+        List<List<Conjunct>> branches = branches(running, condition, MAX_BRANCHES);
+        if (branches.isEmpty()) {
+            return List.of();
+        }
+        branches.forEach(branch -> branch.removeIf(each -> each.facts.hasQuery));
         List<Expression> implied = new ArrayList<>();
         for (Conjunct first : List.copyOf(branches.get(0))) {
             if (branches.stream().allMatch(branch -> branch.stream().anyMatch(first::isSameAs))) {
@@ -183,6 +207,18 @@ record Conjunct(Expression expression, PartFacts facts, boolean isImplied) {
                 && expression
                         .getSQL(HasSQL.DEFAULT_SQL_FLAGS)
                         .equals(other.expression.getSQL(HasSQL.DEFAULT_SQL_FLAGS));
+    }
+
+    /** The conditions of a branch that can be checked before a table is searched, such as {@code ? IS NULL}. */
+    static List<Expression> guards(List<Conjunct> branch, TableFilter filter) {
+        return branch.stream()
+                .filter(each -> !each.facts.names(filter) && !each.facts.hasQuery && !each.facts.callsJava)
+                .map(Conjunct::expression)
+                .toList();
+    }
+
+    static boolean isColumnOf(Expression value, TableFilter filter) {
+        return value instanceof ExpressionColumn column && column.getTableFilter() == filter;
     }
 
     static boolean isSameColumn(Expression one, Expression other) {

@@ -10,7 +10,6 @@ import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.h2.ViewPlans;
 import org.flotilladb.engine.keyspace.TransactionMode;
-import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
@@ -175,13 +174,19 @@ final class HashedInput implements RunningCommand.Kept {
                         TableEstimates.rows(session, each) * StepCosts.of(each).scanRowNs())
                 .max()
                 .orElse(0);
+        QueryExpressionIndex present = (QueryExpressionIndex) filter.getIndex();
+        source = ViewPlans.ofOtherUse(running.statement(), present);
+        if (Shortcut.SHARED_VIEW.countIf(source != null)) {
+            keys().fixedSearch.clear();
+            buildNs = isForeseen ? 0 : scansNs / FORESEEN_DIVISOR;
+            return true;
+        }
         if (spentNs < scansNs / FORESEEN_DIVISOR && !StepCosts.areLowered()) {
             decideAtNs = scansNs / FORESEEN_DIVISOR;
             return false;
         }
-        QueryExpressionIndex whole =
-                ViewPlans.own(session, (QueryExpressionIndex) filter.getIndex(), keys().fixedSearch);
-        Planner.Estimate estimate = new Planner(session, running).planLate(whole);
+        QueryExpressionIndex whole = ViewPlans.own(session, present, keys().fixedSearch);
+        Estimate estimate = new Planner(session, running).planLate(whole.getQuery(), ViewPlans.originalsOf(whole));
         source = whole;
         buildNs = estimate.costNs() + estimate.rows() * StepCosts.HASH_ROW_NS;
         return true;
@@ -190,11 +195,7 @@ final class HashedInput implements RunningCommand.Kept {
     /** The matches of a search keep the order of their index if the query relies on it, or if the table is small. */
     private void chooseIndex(SessionLocal session) {
         Table input = filter.getTable();
-        Select select = filter.getSelect();
-        boolean keepsOrder = TableEstimates.rows(session, input) < SMALL_TABLE_ROWS
-                || (select != null
-                        && select.getTopTableFilter() == filter
-                        && (H2Queries.indexSortedColumns(select) > 0 || H2Queries.hasSortedGroups(select)));
+        boolean keepsOrder = TableEstimates.rows(session, input) < SMALL_TABLE_ROWS || IndexOrder.isReliedOn(filter);
         Index index = isRepeatedScan
                         || (keepsOrder && !filter.getIndex().getIndexType().isHash())
                 ? filter.getIndex()
@@ -203,7 +204,7 @@ final class HashedInput implements RunningCommand.Kept {
             keys().fixedSearch.clear();
         }
         Planner planner = new Planner(session, running);
-        Planner.Estimate pass = planner.ofSearch(
+        Estimate pass = planner.costs.ofSearch(
                 new TableEstimates(planner, filter, !keys().fixedSearch.isEmpty()), index, keys().fixedSearch, false);
         source = index;
         // The first search would read all these rows anyway.
@@ -257,6 +258,7 @@ final class HashedInput implements RunningCommand.Kept {
                 decideAtNs = buildNs;
                 return false;
             }
+            HashingCursor.of(filter).otherRows++;
             Row row = rows.get();
             long hash = keys().ofRow(session, row);
             if (hash == HashKeys.UNKNOWN || (hash != HashKeys.NO_MATCH && !built.add((int) hash, row))) {

@@ -9,8 +9,10 @@ import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.StatementWork;
 import org.h2.engine.SessionLocal;
+import org.h2.index.Cursor;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
+import org.h2.index.QueryExpressionIndex;
 import org.h2.index.RecursiveIndex;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
@@ -36,8 +38,22 @@ public class HashingCursor extends RestartingCursor {
     /** Whether the planner has changed the plan of the query. */
     boolean isChanged;
 
+    /** What the planner lets it try before an ordinary search. */
+    List<Preselection.Attempt> attempts = List.of();
+
+    @Nullable
+    GroupedPage page;
+
+    /** Null unless it is the first table of a query whose groups are hashed. */
+    ValueHash @Nullable [] groupHashes;
+
+    /** The plan of the view as H2 has made it, once the planner has seen it. */
+    private @Nullable QueryExpressionIndex writtenView;
+
     long searches;
     long foundRows;
+    /** The rows that were read for a hash table or a preselection, or that H2 has not seen. */
+    long otherRows;
     /** The rows of the last hash table, or -1. */
     int hashedRows = -1;
 
@@ -61,6 +77,9 @@ public class HashingCursor extends RestartingCursor {
     /** Null unless it answers the current search. */
     private @Nullable RowHashTable table;
 
+    /** Null unless they answer the current search. */
+    private @Nullable List<Row> preselected;
+
     private int nextSlot;
     private @Nullable Row row;
 
@@ -81,13 +100,18 @@ public class HashingCursor extends RestartingCursor {
         return (HashingCursor) H2Queries.cursor(filter);
     }
 
+    QueryExpressionIndex writtenView() {
+        writtenView = writtenView == null ? (QueryExpressionIndex) filter.getIndex() : writtenView;
+        return writtenView;
+    }
+
     @Override
     public void setIndex(Index index, boolean reverse) {
         super.setIndex(index, reverse);
         StepCosts costs = StepCosts.of(index.getTable());
         boolean hasEntries = TableEstimates.hasEntries(index);
         searchNs = hasEntries ? costs.rangeNs() : costs.keyNs();
-        rowNs = hasEntries ? costs.entryNs() + costs.fetchNs() : costs.scanRowNs();
+        rowNs = costs.rowNs(hasEntries, false);
     }
 
     private void spend(double ns) {
@@ -96,7 +120,7 @@ public class HashingCursor extends RestartingCursor {
     }
 
     /** Like {@link #spend}, for work that also pays for a new plan. */
-    private void charge(double ns) {
+    final void charge(double ns) {
         spend(ns);
         creditNs += ns;
         if (creditNs >= PLAN_AGAIN_NS && !work.deservesNewPlan) {
@@ -108,7 +132,11 @@ public class HashingCursor extends RestartingCursor {
     @Override
     public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
         searches++;
+        if (groupHashes != null) {
+            H2Queries.setGroups(filter.getSelect(), new HashedGroups(session, groupHashes));
+        }
         row = null;
+        preselected = null;
         table = hashTable(session);
         if (table != null) {
             long hash = Objects.requireNonNull(input).keys().ofSearch(session);
@@ -120,6 +148,17 @@ public class HashingCursor extends RestartingCursor {
             }
             table = null;
         }
+        preselected = attempts.isEmpty() ? null : preselect(session);
+        if (preselected != null) {
+            nextSlot = 0;
+            return;
+        }
+        if (page != null) {
+            page.begin(session);
+        }
+        uncountedRows = filter.getTable() instanceof SampledTable && readsAll(conditions)
+                ? filter.getTable().getRowCountApproximation(session)
+                : 0;
         double beforeNs = work.ns;
         boolean hasRead = search(session, conditions);
         // The query of a view has run.
@@ -129,9 +168,14 @@ public class HashingCursor extends RestartingCursor {
             // The wait pays for no plan. A replica in this process may have answered at once.
             spend(StepCosts.REQUEST_NS - searchNs);
         }
-        uncountedRows = conditions.isEmpty() && filter.getTable() instanceof SampledTable
-                ? filter.getTable().getRowCountApproximation(session)
-                : 0;
+    }
+
+    private @Nullable List<Row> preselect(SessionLocal session) {
+        RunningCommand running = RunningCommand.of(session);
+        return running == null || running.checksRow()
+                ? null
+                : RunningCommand.once(session, filter, () -> new PreselectedRows(session, this, () -> release(session)))
+                        .find(attempts);
     }
 
     private @Nullable RowHashTable hashTable(SessionLocal session) {
@@ -162,12 +206,56 @@ public class HashingCursor extends RestartingCursor {
     private void release(SessionLocal session) {
         input = null;
         table = session.isLazyQueryExecution() ? table : null;
+        preselected = session.isLazyQueryExecution() ? preselected : null;
     }
 
     /** Begins an ordinary search. Returns false if its rows were read before. */
     protected boolean search(SessionLocal session, ArrayList<IndexCondition> conditions) {
         super.find(session, conditions);
         return true;
+    }
+
+    /**
+     * Begins a search of any index of the table, beside that of the plan.
+     *
+     * @param keyCount how many rows the caller will probably read; 0 for all
+     */
+    protected Cursor searchOf(
+            SessionLocal session, Index index, ArrayList<IndexCondition> conditions, boolean reverse, int keyCount) {
+        RestartingCursor other = new RestartingCursor();
+        other.setIndex(index, reverse);
+        other.find(session, conditions);
+        return other;
+    }
+
+    /** Whether the search may end before its last row, so that a program should not read them all. */
+    protected final boolean stopsEarly() {
+        return page != null;
+    }
+
+    /** Counts rows that a search has read without returning them. */
+    protected final void passOver(long rows) {
+        otherRows += rows;
+        uncountedRows -= rows;
+        charge(rows * rowNs);
+    }
+
+    private boolean readsAll(List<IndexCondition> conditions) {
+        Index index = filter.getIndex();
+        return conditions.stream()
+                .noneMatch(each -> each.isAlwaysFalse()
+                        || each.isCompoundColumns()
+                        || each.getColumn().getColumnId() < 0
+                        || index.isFirstColumn(each.getColumn()));
+    }
+
+    /** The current search jumps over the rows that it does not return. */
+    protected final void jumps() {
+        uncountedRows = 0;
+    }
+
+    private boolean searches() {
+        return table == null && preselected == null;
     }
 
     protected boolean nextOfSearch() {
@@ -184,17 +272,29 @@ public class HashingCursor extends RestartingCursor {
 
     @Override
     public boolean isAlwaysFalse() {
-        return table == null && super.isAlwaysFalse();
+        return searches() && super.isAlwaysFalse();
     }
 
     @Override
     public boolean next() {
+        if (preselected != null) {
+            row = nextSlot < preselected.size() ? preselected.get(nextSlot++) : null;
+            foundRows += row == null ? 0 : 1;
+            otherRows -= row == null ? 0 : 1;
+            return row != null;
+        }
         boolean hasRow = table == null ? nextOfSearch() : nextOfTable(table);
+        if (page != null && table == null && (!hasRow || page.endsBefore(filter.getSession(), entryOfSearch()))) {
+            page.end();
+            uncountedRows = 0;
+            return false;
+        }
         if (hasRow) {
             foundRows++;
             uncountedRows--;
             charge(table == null ? rowNs : StepCosts.PROBE_NS);
         } else if (table == null && uncountedRows > 0) {
+            otherRows += (long) uncountedRows;
             charge(uncountedRows * StepCosts.of(filter.getTable()).scanRowNs());
             uncountedRows = 0;
         }
@@ -215,17 +315,19 @@ public class HashingCursor extends RestartingCursor {
 
     @Override
     public @Nullable Row get() {
-        return table == null ? rowOfSearch() : row;
+        return searches() ? rowOfSearch() : row;
     }
 
     @Override
     public @Nullable SearchRow getSearchRow() {
-        return table == null ? entryOfSearch() : row;
+        return searches() ? entryOfSearch() : row;
     }
 
-    /** Returns null unless a hash table answers the search. Otherwise some rows that this and the next searches will return. */
+    /** Returns null for an ordinary search. Otherwise some rows that this and the next searches will return. */
     protected final @Nullable List<Row> hashedAhead(int count, Function<TableFilter, List<Row>> outerAhead) {
-        if (table == null || input == null) {
+        if (preselected != null) {
+            return preselected.subList(nextSlot, Math.min(preselected.size(), nextSlot + count));
+        } else if (table == null || input == null) {
             return table == null ? null : List.of();
         }
         List<Row> rows = new ArrayList<>();

@@ -2,6 +2,8 @@ package org.flotilladb.engine.internal.plan;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.SearchValues;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
@@ -34,6 +36,7 @@ public final class IndexOrder {
         if (select == null
                 || select.getSortOrder() == null
                 || select.getFetch() == null
+                || select.isGroupQuery()
                 || !(filter.getTable() instanceof SampledTable)
                 || conditions.stream().anyMatch(SearchValues::isList)) {
             return false;
@@ -45,7 +48,22 @@ public final class IndexOrder {
         return sortedKeys(filter, index, used, false) == keys || sortedKeys(filter, index, used, true) == keys;
     }
 
-    private static int sortedKeys(TableFilter filter, Index index, List<IndexCondition> conditions, boolean reverse) {
+    /** Whether the query relies on the order in which the index of a table returns its rows. */
+    static boolean isReliedOn(TableFilter filter) {
+        Select select = filter.getSelect();
+        return select != null
+                && select.getTopTableFilter() == filter
+                && (H2Queries.indexSortedColumns(select) > 0 || H2Queries.hasSortedGroups(select));
+    }
+
+    static boolean isSorted(Index index) {
+        return !index.getIndexType().isHash()
+                && !index.getIndexType().isSpatial()
+                && !index.getIndexType().isScan();
+    }
+
+    /** The columns by which a range of an index is sorted. */
+    static List<IndexColumn> varyingColumns(TableFilter filter, Index index, List<IndexCondition> conditions) {
         List<IndexColumn> columns =
                 new ArrayList<>(index.getIndexType().isScan() ? List.of() : List.of(index.getIndexColumns()));
         int main = filter.getTable().getMainIndexColumn();
@@ -56,6 +74,11 @@ public final class IndexOrder {
                 .anyMatch(condition -> condition.getCompareType() == Comparison.EQUAL
                         && !condition.isCompoundColumns()
                         && condition.getColumn() == each.column));
+        return columns;
+    }
+
+    private static int sortedKeys(TableFilter filter, Index index, List<IndexCondition> conditions, boolean reverse) {
+        List<IndexColumn> columns = varyingColumns(filter, index, conditions);
         SortOrder order = filter.getSelect().getSortOrder();
         int keys = 0;
         while (keys < Math.min(columns.size(), order.getSortTypes().length)
@@ -78,6 +101,13 @@ public final class IndexOrder {
             }
         }
         return true;
+    }
+
+    static boolean holdsFor(SessionLocal session, Index index, List<IndexCondition> conditions) {
+        IndexCursor search = new RestartingCursor();
+        search.setIndex(index, false);
+        search.prepare(session, new ArrayList<>(conditions));
+        return holdsFor(session, search, conditions);
     }
 
     private static boolean sorts(TableFilter filter, IndexColumn indexed, boolean reverse, int key) {

@@ -1,12 +1,14 @@
 package org.flotilladb.engine.internal.plan;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.internal.codec.KeyCodec;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.plan.Conjunct.Equality;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.expression.Expression;
@@ -225,6 +227,20 @@ final class JoinGraph {
         return input != null && input.filter.getTable() instanceof SampledTable
                 ? input.estimates.distinct(List.of(((ExpressionColumn) value).getColumn()))
                 : 0;
+    }
+
+    /** The columns of an index that a SELECT DISTINCT names, if its search can pass over entries that are equal in them. Otherwise none. */
+    List<Column> distinctColumns(TableFilter filter, Index index) {
+        boolean jumps = inputs.size() == 1
+                && covers(filter, index)
+                && H2Queries.isDistinct(filter.getSelect())
+                && !filter.getSelect().isGroupQuery();
+        List<Column> used = jumps ? usedColumns.get(filter.getTable()) : null;
+        if (used == null || used.stream().anyMatch(each -> index.getColumnIndex(each) < 0)) {
+            return List.of();
+        }
+        return Arrays.asList(index.getColumns())
+                .subList(0, used.stream().mapToInt(index::getColumnIndex).max().orElse(-1) + 1);
     }
 
     /** Whether the entries of an index have all columns that the query names. */

@@ -10,10 +10,14 @@ import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.SearchValues;
 import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.h2.ViewPlans;
 import org.flotilladb.engine.internal.plan.Conjunct.Equality;
+import org.flotilladb.engine.internal.plan.Preselections.Priced;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.h2.command.query.ForUpdate;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
+import org.h2.expression.condition.Comparison;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.QueryExpressionIndex;
@@ -33,7 +37,7 @@ final class JoinInput {
     private record Bound(IndexCondition condition, long needs) {}
 
     /** One search, for one row of the inputs before. */
-    private record Access(Index index, double costNs, double foundRows) {}
+    record Access(Index index, double costNs, double foundRows) {}
 
     /** @param buildNs infinite without a key, or without enough memory */
     private record Choice(Access access, double keptRows, double buildNs, double hashedRows) {}
@@ -54,7 +58,15 @@ final class JoinInput {
     private final List<Conjunct> conditions = new ArrayList<>();
     private final Map<Conjunct, List<Bound>> bounds = new IdentityHashMap<>();
     private final Map<List<Object>, Choice> choices = new HashMap<>();
+    private final Preselections preselections;
+    private final Map<Long, List<Priced>> preselectionsAfter = new HashMap<>();
     private double ownShare = -1;
+
+    /** Whether it is an outer join whose row changes nothing. */
+    boolean isUnused;
+
+    /** The query of a view with what has entered it, or null. */
+    private ViewPlans.@Nullable Text viewText;
 
     JoinInput(Planner planner, JoinGraph graph, TableFilter filter, long bit, boolean isOuter) {
         this.planner = planner;
@@ -63,17 +75,94 @@ final class JoinInput {
         this.bit = bit;
         this.isOuter = isOuter;
         this.estimates = new TableEstimates(planner, filter, true);
+        this.preselections = new Preselections(planner, this);
     }
 
     void add(Conjunct condition) {
         long others = graph.inputsOf(condition) & ~bit;
         neighbors |= others;
         conditions.add(condition);
-        List<IndexCondition> found = filter.getNestedJoin() != null || !planner.maySearchWith(condition)
-                ? List.of()
-                : H2Queries.indexConditionsOf(condition.expression(), filter);
+        List<IndexCondition> found = new ArrayList<>(boundsFrom(condition));
+        if (filter.getTable() instanceof SampledTable) {
+            found.addAll(OuterBound.of(planner.running, condition, this));
+        }
         bounds.put(
                 condition, found.stream().map(each -> new Bound(each, others)).toList());
+    }
+
+    List<IndexCondition> boundsFrom(Conjunct condition) {
+        return filter.getNestedJoin() != null || !planner.values.maySearchWith(condition)
+                ? List.of()
+                : H2Queries.indexConditionsOf(condition.expression(), filter).stream()
+                        // A preselection serves a list of rows, also with a part of an index.
+                        .filter(each -> !(each.isCompoundColumns() && filter.getTable() instanceof SampledTable))
+                        .toList();
+    }
+
+    /** Lets the conditions enter the query of a view, where they then need no search. */
+    void enterView() {
+        if (filter.getNestedJoin() == null && filter.getIndex() instanceof RegularQueryExpressionIndex) {
+            EnteredView view = new EnteredView(planner, filter, conditions);
+            double writtenNs =
+                    planner.isShared(filter.getTable()) ? ofView(List.of()).costNs : Double.POSITIVE_INFINITY;
+            viewText = view.text(HashingCursor.of(filter).writtenView());
+            if (viewText != null && ofView(List.of()).costNs > writtenNs / 2) {
+                // One result for all uses costs less.
+                viewText = null;
+            }
+            conditions.removeAll(viewText == null ? List.of() : view.entered);
+        }
+    }
+
+    /** Whether its conditions leave at most one row for each row of the other inputs. */
+    boolean hasOneMatch() {
+        List<Column> equal = bounds(~bit).stream()
+                .filter(each -> each.getCompareType() == Comparison.EQUAL
+                        && KeyLookups.areAlike(
+                                each.getColumn().getType(), each.getExpression().getType()))
+                .map(IndexCondition::getColumn)
+                .toList();
+        return filter.getTable() instanceof SampledTable && estimates.isUnique(equal);
+    }
+
+    /** SKIP LOCKED claims its rows within the search. */
+    boolean mayPreselect() {
+        ForUpdate locks = filter.getSelect() == null ? null : filter.getSelect().getForUpdate();
+        return filter.getTable() instanceof SampledTable
+                && filter.getIndexHints() == null
+                && (locks == null || locks.getType() != ForUpdate.Type.SKIP_LOCKED);
+    }
+
+    /** The preselections once these inputs have been read, with the cheapest first. */
+    List<Priced> preselections(long before) {
+        return !mayPreselect()
+                ? List.of()
+                : preselectionsAfter.computeIfAbsent(
+                        before & neighbors, _ -> preselections.of(usable(before), bounds(before)));
+    }
+
+    /** The same without those of the conditions that are optional ranges of this index, which its search has anyway. */
+    List<Priced> preselectionsBeside(long before, Index index) {
+        List<Conjunct> others = usable(before).stream()
+                .filter(each -> boundsOf(each).stream()
+                        .noneMatch(bound -> bound.condition.getExpression() instanceof OuterBound outer
+                                && outer.isOptional()
+                                && index.getColumnIndex(bound.condition.getColumn()) == 0))
+                .toList();
+        return others.size() == usable(before).size()
+                ? preselections(before)
+                : preselections.of(others, bounds(before));
+    }
+
+    private List<Conjunct> usable(long before) {
+        return conditions.stream()
+                .filter(each -> (graph.inputsOf(each) & ~bit & ~before) == 0)
+                .toList();
+    }
+
+    /** What an ordinary search of this index costs. */
+    double searchNs(long before, Index index) {
+        return access(index, bounds(before)).costNs;
     }
 
     /** The conditions for an index once these inputs have been read. */
@@ -114,8 +203,10 @@ final class JoinInput {
     }
 
     private Choice choose(long before, @Nullable Index index) {
-        if (filter.getNestedJoin() != null) {
-            Planner.Estimate nested = planner.ofChain(filter.getNestedJoin(), true);
+        if (isUnused) {
+            return new Choice(new Access(filter.getIndex(), 0, 0), 1, Double.POSITIVE_INFINITY, 0);
+        } else if (filter.getNestedJoin() != null) {
+            Estimate nested = planner.costs.ofChain(filter.getNestedJoin(), true);
             return new Choice(new Access(filter.getIndex(), nested.costNs(), 1), 1, Double.POSITIVE_INFINITY, 0);
         }
         List<Conjunct> joining = conditions.stream()
@@ -142,6 +233,12 @@ final class JoinInput {
             // The table keeps only row numbers, which saves nothing beside an index.
             buildNs = readNs == access.costNs ? 4 * buildNs : Double.POSITIVE_INFINITY;
         }
+        for (Priced each : preselections(before)) {
+            keptRows = each.costNs() < Double.POSITIVE_INFINITY ? Math.min(keptRows, each.rows()) : keptRows;
+            if (index == null && each.costNs() < access.costNs) {
+                access = new Access(access.index, each.costNs(), each.rows());
+            }
+        }
         return new Choice(access, keptRows, hasKey ? buildNs : Double.POSITIVE_INFINITY, hashedRows);
     }
 
@@ -163,7 +260,9 @@ final class JoinInput {
                 && estimates.use(index, usable) != null;
     }
 
-    private Access cheapest(List<IndexCondition> usable) {
+    /** Null if no index fits. */
+    @Nullable
+    Access cheapestSearch(List<IndexCondition> usable) {
         Access best = null;
         for (Index index : filter.getTable().getIndexes()) {
             Access access = maySearch(index, usable) ? access(index, usable) : null;
@@ -171,6 +270,11 @@ final class JoinInput {
                 best = access;
             }
         }
+        return best;
+    }
+
+    private Access cheapest(List<IndexCondition> usable) {
+        Access best = cheapestSearch(usable);
         // Each row that a serializable transaction reads can make it fail.
         boolean avoidsScan = filter.getIndexHints() != null
                 || TransactionModes.isolation(planner.session) == TransactionMode.Isolation.SERIALIZABLE;
@@ -179,8 +283,12 @@ final class JoinInput {
     }
 
     private Access access(Index index, List<IndexCondition> usable) {
-        Planner.Estimate search = planner.ofSearch(estimates, index, usable, graph.covers(filter, index));
-        return new Access(index, search.costNs(), search.rows());
+        Estimate search = planner.costs.ofSearch(estimates, index, usable, graph.covers(filter, index));
+        List<Column> distinct = graph.distinctColumns(filter, index);
+        double jumpsNs = distinct.isEmpty()
+                ? search.costNs()
+                : estimates.distinct(distinct) * StepCosts.of(filter.getTable()).rangeNs();
+        return new Access(index, Math.min(search.costNs(), jumpsNs), search.rows());
     }
 
     private Choice chooseForView(long before, List<Conjunct> joining, boolean hasKey) {
@@ -189,8 +297,9 @@ final class JoinInput {
         double share = 1;
         for (Conjunct each : conditions) {
             boolean applies = (graph.inputsOf(each) & ~bit & ~before) == 0 && !each.isImplied();
-            if (applies && boundsOf(each).isEmpty()) {
-                share *= each.equality() == null ? TableEstimates.UNKNOWN_SHARE : UNKNOWN_EQUAL_SHARE;
+            boolean isOwn = (graph.inputsOf(each) & ~bit) == 0;
+            if (applies && (boundsOf(each).isEmpty() || (isOwn && !ViewPlans.admitsConditions(filter.getTable())))) {
+                share *= unknownShare(each);
             }
         }
         // A view that takes no conditions, for example because of its limit, returns all its rows for each search.
@@ -200,9 +309,13 @@ final class JoinInput {
     }
 
     private Access ofView(List<IndexCondition> usable) {
-        QueryExpressionIndex plan = planner.planOfView(filter, usable);
-        Planner.Estimate estimate = planner.estimate(plan.getQuery(), !usable.isEmpty());
+        QueryExpressionIndex plan = planner.planOfView(filter, viewText, usable);
+        Estimate estimate = planner.estimate(plan.getQuery(), !usable.isEmpty());
         return new Access(plan, estimate.costNs() + estimate.rows() * StepCosts.PROBE_NS, estimate.rows());
+    }
+
+    private static double unknownShare(Conjunct condition) {
+        return condition.equality() == null ? TableEstimates.UNKNOWN_SHARE : UNKNOWN_EQUAL_SHARE;
     }
 
     /** The share of the rows that meet the conditions which need no other input. */
@@ -221,7 +334,7 @@ final class JoinInput {
                 if (isEvaluated) {
                     evaluated.add(each.expression());
                 } else if (boundsOf(each).isEmpty()) {
-                    share *= each.equality() == null ? TableEstimates.UNKNOWN_SHARE : UNKNOWN_EQUAL_SHARE;
+                    share *= unknownShare(each);
                 }
             }
             ownShare =

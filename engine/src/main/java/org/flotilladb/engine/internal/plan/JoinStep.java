@@ -10,4 +10,8 @@ import org.h2.index.Index;
  * @param keptRows those that meet the conditions
  * @param hashes whether a hash table is cheaper than the searches of the index
  */
-record JoinStep(Index index, double searches, double foundRows, double keptRows, double costNs, boolean hashes) {}
+record JoinStep(Index index, double searches, double foundRows, double keptRows, double costNs, boolean hashes) {
+    JoinStep withoutHashTable() {
+        return new JoinStep(index, searches, foundRows, keptRows, costNs, false);
+    }
+}

@@ -6,6 +6,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
@@ -20,6 +21,7 @@ import org.h2.expression.analysis.DataAnalysisOperation;
 import org.h2.expression.function.JavaFunction;
 import org.h2.expression.function.RandFunction;
 import org.h2.expression.function.SysInfoFunction;
+import org.h2.index.QueryExpressionIndex;
 import org.h2.mode.OnDuplicateKeyValues;
 import org.h2.mvstore.db.MVTable;
 import org.h2.table.CTE;
@@ -53,6 +55,7 @@ final class PartFacts {
     /** The rows of a recursive WITH query change from step to step. */
     final Set<Table> recursions = Collections.newSetFromMap(new IdentityHashMap<>(2));
 
+    boolean namesWithQuery;
     boolean callsJava;
     boolean readsSession;
     /** Whether it has a table whose changes a statement does not record. */
@@ -79,6 +82,8 @@ final class PartFacts {
             case ExpressionColumn column -> columns.add(column);
             case Parameter parameter -> parameters.add(parameter);
             case TableFilter filter -> within.add(filter);
+            case QueryExpressionIndex view
+            when view.getQuery() != null -> within.addAll(view.getQuery().getParameters());
             case Query query -> {
                 within.add(query);
                 hasQuery = true;
@@ -104,12 +109,23 @@ final class PartFacts {
             tables.add(table);
             hasTemporaryTable |= table instanceof MVTable;
         } else if (table instanceof QueryExpressionTable) {
+            namesWithQuery |= table instanceof CTE;
             if (table instanceof CTE with && with.isRecursive()) {
                 recursions.add(with);
             }
         } else {
             isVolatile |= !(table instanceof VirtualTable);
         }
+    }
+
+    /** The parameters in its text, without the copies in the plans of its views. */
+    List<Parameter> namedParameters() {
+        return parameters.stream().filter(each -> !within.contains(each)).toList();
+    }
+
+    /** The names of the tables in its subqueries. */
+    Stream<String> aliases() {
+        return within.stream().filter(TableFilter.class::isInstance).map(each -> ((TableFilter) each).getTableAlias());
     }
 
     /** Whether each column belongs to one of these tables. */
@@ -123,6 +139,11 @@ final class PartFacts {
 
     /** Whether the statement still sees the rows that it has read of these tables. */
     boolean seesSameRows() {
+        return seesSameRows(running);
+    }
+
+    /** The same for a later execution. */
+    boolean seesSameRows(RunningCommand running) {
         for (int i = 0; i < tables.size(); i++) {
             if (!running.mayReuseRows(tables.get(i))) {
                 return false;

@@ -13,6 +13,9 @@ import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Joins;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QuantifiedComparison;
+import org.flotilladb.engine.internal.h2.QueryLimits;
+import org.flotilladb.engine.internal.plan.Preselection.Attempt;
+import org.flotilladb.engine.internal.plan.Preselections.Priced;
 import org.h2.command.query.Select;
 import org.h2.expression.Expression;
 import org.h2.expression.aggregate.AbstractAggregate;
@@ -20,6 +23,7 @@ import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.aggregate.AggregateType;
 import org.h2.expression.condition.ConditionInQuery;
 import org.h2.index.Index;
+import org.h2.index.IndexCondition;
 import org.h2.index.IndexSort;
 import org.h2.table.IndexHints;
 import org.h2.table.TableFilter;
@@ -32,6 +36,11 @@ final class PlanChoice {
 
     /** H2 searches the orders of more tables only until a time has passed, so its choice may differ each time. */
     private static final int MAX_INPUTS_OF_H2 = 5;
+
+    /** The ends of a range may be far from the rows that meet the other conditions. */
+    private static final int EXTREMES_DIVISOR = 4;
+
+    private static final int RETRY_DIVISOR = 16;
 
     private static final double GROUP_BYTES = 500;
     private static final Set<AggregateType> SMALL_AGGREGATES = Set.of(
@@ -66,22 +75,36 @@ final class PlanChoice {
                 .toList();
     }
 
-    Planner.Estimate choose() {
+    Estimate choose() {
+        graph.inputs.forEach(JoinInput::enterView);
+        findUnusedJoins();
         Candidate present = present();
         double margin = StepCosts.areLowered() ? 1 : MIN_GAIN;
         Candidate best = Collections.min(candidates(present), Comparator.comparingDouble(this::costNs));
         boolean changes = written.size() > MAX_INPUTS_OF_H2 || costNs(best) * margin < costNs(present);
         Candidate chosen = changes ? best : present;
         write(chosen);
-        return new Planner.Estimate(chosen.order.step().keptRows(), costNs(chosen));
+        return new Estimate(chosen.order.step().keptRows(), costNs(chosen));
+    }
+
+    /** The last join comes first, because its ON may be the only use of an earlier one. */
+    private void findUnusedJoins() {
+        List<TableFilter> unused = new ArrayList<>();
+        for (JoinInput each : select == null ? List.<JoinInput>of() : graph.inputs.reversed()) {
+            unused.add(each.filter);
+            each.isUnused = each.isOuter
+                    && each.hasOneMatch()
+                    && !H2Queries.usesColumns(Objects.requireNonNull(select), each.filter, unused);
+            if (!Shortcut.UNUSED_JOIN.countIf(each.isUnused)) {
+                unused.removeLast();
+            }
+        }
     }
 
     /** Notes the estimates for EXPLAIN, and changes nothing else. */
     void describePresent() {
         for (JoinOrder each : present().order.fromFirst()) {
-            JoinStep step = each.step();
-            HashingCursor.of(each.input().filter).estimate = new JoinStep(
-                    step.index(), step.searches(), step.foundRows(), step.keptRows(), step.costNs(), false);
+            HashingCursor.of(each.input().filter).estimate = each.step().withoutHashTable();
         }
     }
 
@@ -114,11 +137,12 @@ final class PlanChoice {
                     firsts.stream().map(each -> JoinOrder.of(null, each, null)).toList();
             all.add(new Candidate(JoinOrder.cheapest(written, starts), null, false));
         }
-        for (JoinInput first : select == null || select.isGroupQuery() ? List.<JoinInput>of() : firsts) {
+        for (JoinInput first : select == null ? List.<JoinInput>of() : firsts) {
             IndexHints hints = first.filter.getIndexHints();
             for (IndexSort sort : H2Queries.indexSorts(Objects.requireNonNull(select), first.filter)) {
                 if (first.filter.getTable() instanceof SampledTable
-                        && (hints == null || hints.allowIndex(sort.getIndex()))) {
+                        && (hints == null || hints.allowIndex(sort.getIndex()))
+                        && (!select.isGroupQuery() || GroupedPage.of(select, first.filter, sort) != null)) {
                     all.add(new Candidate(cheapestAfter(first, sort.getIndex()), sort, false));
                 }
             }
@@ -139,7 +163,7 @@ final class PlanChoice {
     }
 
     private double groups(double rows) {
-        return planner.groups(Objects.requireNonNull(select), rows);
+        return planner.costs.groups(Objects.requireNonNull(select), rows);
     }
 
     /** Aggregates such as LISTAGG and COUNT(DISTINCT) keep the values of their rows. */
@@ -164,11 +188,13 @@ final class PlanChoice {
                 && sort == null
                 && !(written.size() == 1
                         && IndexOrder.givesOrder(first.filter, order.step().index(), first.bounds(0)));
-        if (sorts || select.isWindowQuery() || (select.isGroupQuery() && !candidate.isGrouped)) {
+        if (candidate.isGrouped && !select.isWindowQuery()) {
+            return order.costNs();
+        } else if (sorts || select.isWindowQuery() || (select.isGroupQuery() && sort == null)) {
             return order.costNs() + order.rows() * StepCosts.SORT_ROW_NS;
         }
-        double share = planner.readShare(
-                select,
+        double share = StepCosts.readShare(
+                planner.costs.limit(select),
                 select.isGroupQuery() ? groups(order.rows()) : order.rows(),
                 keepsAllRows(order) && !select.isGroupQuery());
         if (sort != null
@@ -186,7 +212,7 @@ final class PlanChoice {
     private double skippedFetchesNs(JoinOrder order) {
         JoinStep step = order.step();
         boolean skips = keepsAllRows(order) && TableEstimates.hasEntries(step.index());
-        double rows = skips ? Math.min(planner.offset(Objects.requireNonNull(select)), step.foundRows()) : 0;
+        double rows = skips ? Math.min(planner.costs.offset(Objects.requireNonNull(select)), step.foundRows()) : 0;
         StepCosts costs = StepCosts.of(step.index().getTable());
         // An index that suffices costs only its entries anyway.
         double fetchesNs = Math.max(0, order.costNs() - step.foundRows() * costs.entryNs());
@@ -200,26 +226,32 @@ final class PlanChoice {
     /** Nothing here can fail, so a plan is never half changed. */
     private void write(Candidate chosen) {
         List<JoinOrder> steps = chosen.order.fromFirst();
+        boolean isPage = chosen.sort != null && Objects.requireNonNull(select).isGroupQuery();
+        double share = costNs(chosen) / chosen.order.costNs();
         boolean isChanged = false;
         for (int i = 0; i < steps.size(); i++) {
             JoinInput input = steps.get(i).input();
             Index index = steps.get(i).step().index();
+            long before = i == 0 ? 0 : steps.get(i - 1).inputs();
             isChanged |= input != graph.inputs.get(i) || index != input.filter.getIndex();
-            HashingCursor.of(input.filter).estimate = steps.get(i).step();
+            // A query that stops at its limit may need only a few searches.
+            HashingCursor.of(input.filter).estimate = share < 1
+                    ? steps.get(i).step().withoutHashTable()
+                    : steps.get(i).step();
             if (input.filter.getNestedJoin() == null) {
                 boolean reverse = i == 0 && chosen.sort != null && chosen.sort.isReverse();
-                H2Joins.setSearch(
-                        input.filter,
-                        index,
-                        reverse,
-                        input.bounds(i == 0 ? 0 : steps.get(i - 1).inputs()));
+                H2Joins.setSearch(input.filter, index, reverse, input.bounds(before));
             }
+            HashingCursor.of(input.filter).attempts = attempts(input, before, index, i == 0 ? share : 1);
+            HashingCursor.of(input.filter).page = i == 0 && isPage
+                    ? GroupedPage.of(Objects.requireNonNull(select), input.filter, Objects.requireNonNull(chosen.sort))
+                    : null;
         }
         // H2's order also gets further searches, from the implied conditions.
         HashingCursor.of(steps.getFirst().input().filter).isChanged |= isChanged || steps.size() > 1;
         (steps.size() == 1 ? Shortcut.PLANNED_INDEX : Shortcut.PLANNED_JOIN).countIf(isChanged);
         if (select != null) {
-            H2Queries.setIndexSortedColumns(select, chosen.sort == null ? 0 : chosen.sort.getSortedColumns());
+            H2Queries.setIndexSortedColumns(select, chosen.sort == null || isPage ? 0 : chosen.sort.getSortedColumns());
             H2Joins.setSortedGroups(select, chosen.isGrouped);
         }
         if (steps.size() > 1 || filtersBeforeSubquery()) {
@@ -229,6 +261,45 @@ final class PlanChoice {
                     .forEach(each -> H2Joins.makeInner(each.input().filter, owner.parentheses() != null));
             owner.setJoin(steps.stream().map(each -> each.input().filter).toList(), placeConditions(steps));
         }
+    }
+
+    /** @param share of its rows that the ordinary search reads before the query has its limit */
+    private List<Attempt> attempts(JoinInput input, long before, Index index, double share) {
+        if (input.isUnused) {
+            return List.of(new Attempt(_ -> true, 0));
+        } else if (!input.mayPreselect()) {
+            return List.of();
+        }
+        boolean triesAll = StepCosts.areLowered();
+        double searchNs = triesAll ? Double.POSITIVE_INFINITY : input.searchNs(before, index);
+        List<Attempt> attempts = new ArrayList<>();
+        if (owner.select() != null && Extremes.of(select, graph) instanceof Extremes ends) {
+            attempts.add(new Attempt(ends, searchNs / EXTREMES_DIVISOR));
+        }
+        double limit = share < 1 ? planner.costs.limit(Objects.requireNonNull(select)) : QueryLimits.ALL;
+        for (Priced each : input.preselectionsBeside(before, index)) {
+            boolean mayPay = each.costNs() < searchNs * share || each.costNs() == Double.POSITIVE_INFINITY;
+            if (triesAll || (mayPay && each.leastNs() * MIN_GAIN < searchNs)) {
+                attempts.add(new Attempt(
+                        each.source(),
+                        StepCosts.of(input.filter.getTable()).budgetNs(each.leastNs(), searchNs, limit)));
+            }
+        }
+        // The index that lost for these values may win for the next ones.
+        List<IndexCondition> bounds = input.bounds(before);
+        JoinInput.Access other = before == 0 ? input.cheapestSearch(bounds) : null;
+        if (other != null && other.index() != index && bounds.stream().anyMatch(each -> varies(each, other.index()))) {
+            attempts.add(new Attempt(new Preselection.Range(other.index(), bounds), searchNs * share / RETRY_DIVISOR));
+        }
+        return attempts;
+    }
+
+    private boolean varies(IndexCondition bound, Index index) {
+        PartFacts facts =
+                new PartFacts(planner.running, H2Queries.operands(bound).toArray());
+        return !bound.isAlwaysFalse()
+                && index.getColumnIndex(bound.getColumn()) == 0
+                && (facts.hasQuery || !facts.parameters.isEmpty());
     }
 
     /** The Stores can check the other conditions of a table, so the subquery reads ahead only for the rows that remain. */

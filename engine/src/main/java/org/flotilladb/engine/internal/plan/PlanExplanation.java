@@ -43,6 +43,7 @@ final class PlanExplanation {
             HashingCursor cursor = HashingCursor.of(each);
             cursor.searches = 0;
             cursor.foundRows = 0;
+            cursor.otherRows = 0;
             cursor.hashedRows = -1;
         }
         boolean runs = !(running.statement() instanceof Explain);
@@ -62,6 +63,7 @@ final class PlanExplanation {
                 + String.format(Locale.ROOT, ", %,.0f kept", estimate.keptRows());
         if (hasRun) {
             text += "; found " + counts(cursor.foundRows, cursor.searches)
+                    + (cursor.otherRows <= 0 ? "" : ", read " + Progress.counted(cursor.otherRows, "other", "others"))
                     + (cursor.hashedRows < 0
                             ? ""
                             : ", with a hash table of " + Progress.counted(cursor.hashedRows, "row", "rows"));

@@ -22,6 +22,41 @@ record StepCosts(double scanRowNs, double keyNs, double rangeNs, double entryNs,
     /** A few rows cost as much as many, so that small tables have use for their indexes. */
     private static final StepCosts OF_TESTS = new StepCosts(1000, 1000, 1000, 1000, 1000);
 
+    /** The rows that a limit needs are rarely spread evenly. */
+    private static final double LIMIT_FACTOR = 2;
+
+    /**
+     * @param hasEntries whether the row is found through an entry of an index
+     * @param isCovered whether that entry has all columns that are needed
+     */
+    double rowNs(boolean hasEntries, boolean isCovered) {
+        return hasEntries ? entryNs + (isCovered ? 0 : fetchNs) : scanRowNs;
+    }
+
+    /** @param rows those of all searches together */
+    double searchesNs(double searches, double rows, boolean hasEntries, boolean isCovered) {
+        return searches * (!hasEntries && rows <= searches ? keyNs : rangeNs) + rows * rowNs(hasEntries, isCovered);
+    }
+
+    /**
+     * The share of its rows that a query reads if it returns them in the order in which it finds them.
+     *
+     * @param isExact whether each row that it reads counts for the limit
+     */
+    static double readShare(double limit, double rows, boolean isExact) {
+        return Math.min(1, (isExact ? 1 : LIMIT_FACTOR) * limit / rows);
+    }
+
+    /**
+     * What a preselection may cost before the ordinary search is the better way. If that search stops at a limit, n matches cost either n
+     * fetches, or 1 / n of the search for each row of the page. The two are equal at the root of their product.
+     *
+     * @param expectedNs the estimate of the preselection, which may be too low
+     */
+    double budgetNs(double expectedNs, double searchNs, double limit) {
+        return Math.min(searchNs, Math.max(4 * expectedNs, Math.sqrt(limit * fetchNs * searchNs)));
+    }
+
     static StepCosts of(Table table) {
         return areLowered() ? OF_TESTS : isRemote(table) ? REMOTE : LOCAL;
     }

@@ -29,6 +29,9 @@ final class TableEstimates {
     /** The shares of rows for conditions that no sample can show. */
     static final double UNKNOWN_SHARE = 0.3;
 
+    /** Low enough for a search to win against a scan, whose loss has no bound if the range turns out to be tiny. */
+    private static final double UNKNOWN_END_SHARE = 0.1;
+
     private static final double UNKNOWN_RANGE_SHARE = 0.05;
     private static final int UNKNOWN_ROWS = 100;
     private static final int UNKNOWN_LIST_VALUES = 10;
@@ -91,14 +94,18 @@ final class TableEstimates {
         return known == null ? 64.0 * filter.getColumns().length : known.rowBytes(session);
     }
 
+    /** Whether the columns include those of a unique index. */
+    boolean isUnique(List<Column> columns) {
+        return filter.getTable().getIndexes().stream()
+                .anyMatch(each -> each.getUniqueColumnCount() > 0
+                        && columns.containsAll(
+                                Arrays.asList(each.getColumns()).subList(0, each.getUniqueColumnCount())));
+    }
+
     /** The number of combinations of values. */
     double distinct(List<Column> columns) {
-        for (Index index : filter.getTable().getIndexes()) {
-            int count = index.getUniqueColumnCount();
-            if (count > 0
-                    && columns.containsAll(Arrays.asList(index.getColumns()).subList(0, count))) {
-                return rows();
-            }
+        if (isUnique(columns)) {
+            return rows();
         }
         if (filter.getTable() instanceof RangeTable || columns.stream().anyMatch(each -> each.getColumnId() < 0)) {
             return columns.isEmpty() ? 1 : rows();
@@ -177,7 +184,7 @@ final class TableEstimates {
         double share = 1;
         for (Column column : columns) {
             IndexCondition one = find(conditions, column, KeyLookups::isEquality);
-            Value value = one == null ? null : planner.valueOf(one.getExpression());
+            Value value = one == null ? null : planner.values.valueOf(one.getExpression());
             if (one == null) {
                 share *= listShare(Objects.requireNonNull(find(conditions, column, SearchValues::isList)), column);
             } else if (value != null) {
@@ -218,7 +225,7 @@ final class TableEstimates {
                     planner.estimate(list.getExpressionQuery(), false).rows(),
                     samples ? distinct(List.of(column)) : rows());
         }
-        return planner.valueOf(list.getExpression()) instanceof ValueArray array
+        return planner.values.valueOf(list.getExpression()) instanceof ValueArray array
                 ? array.getList().length
                 : UNKNOWN_LIST_VALUES;
     }
@@ -229,7 +236,7 @@ final class TableEstimates {
                 ? valueShare(column, null)
                 : values.stream()
                         .limit(MAX_COUNTED_VALUES)
-                        .mapToDouble(value -> valueShare(column, planner.valueOf(value)))
+                        .mapToDouble(value -> valueShare(column, planner.values.valueOf(value)))
                         .average()
                         .orElse(0);
         return Math.min(1, each * listLength(list, column));
@@ -244,8 +251,10 @@ final class TableEstimates {
             if (each.isAlwaysFalse() || SearchValues.isList(each) || each.getColumn() != column) {
                 continue;
             }
-            Value value = planner.valueOf(each.getExpression());
-            if (known == null || value == null || !isCountable(column, value)) {
+            Value value = planner.values.valueOf(each.getExpression());
+            if (value != null && SearchValues.isAbsent(session, each)) {
+                continue;
+            } else if (known == null || value == null || !isCountable(column, value)) {
                 unknownEnds++;
                 continue;
             }
@@ -258,7 +267,9 @@ final class TableEstimates {
             }
         }
         double share = known == null ? 1 : Math.max(to - from, 0.25) / known.size();
-        return !samples || unknownEnds == 0 ? share : share * (unknownEnds == 1 ? UNKNOWN_SHARE : UNKNOWN_RANGE_SHARE);
+        return !samples || unknownEnds == 0
+                ? share
+                : share * (unknownEnds == 1 ? UNKNOWN_END_SHARE : UNKNOWN_RANGE_SHARE);
     }
 
     /** Whether {@link #sampledShare} may evaluate a condition on this table alone. */
@@ -266,7 +277,7 @@ final class TableEstimates {
         PartFacts facts = condition.facts();
         return sample() != null
                 && condition.isAbout(filter)
-                && planner.canEvaluate(facts)
+                && planner.values.canEvaluate(facts)
                 && facts.columns.stream().allMatch(each -> TableSample.has(each.getColumn()));
     }
 

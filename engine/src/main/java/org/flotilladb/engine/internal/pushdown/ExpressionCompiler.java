@@ -22,6 +22,7 @@ import org.h2.expression.condition.ConditionAndOr;
 import org.h2.expression.condition.ConditionAndOrN;
 import org.h2.expression.condition.ConditionInConstantSet;
 import org.h2.expression.condition.ConditionInList;
+import org.h2.expression.condition.ConditionLocalAndGlobal;
 import org.h2.expression.condition.ConditionNot;
 import org.h2.expression.condition.NullPredicate;
 import org.h2.expression.function.ConcatFunction;
@@ -129,6 +130,7 @@ final class ExpressionCompiler {
         return expression instanceof Comparison
                 || expression instanceof ConditionAndOr
                 || expression instanceof ConditionAndOrN
+                || expression instanceof ConditionLocalAndGlobal
                 || expression instanceof ConditionNot
                 || expression instanceof NullPredicate
                 || expression instanceof BooleanTest
@@ -170,6 +172,12 @@ final class ExpressionCompiler {
         if (expression instanceof ConditionAndOr || expression instanceof ConditionAndOrN) {
             return RowExpression.of(
                     H2Expressions.isAnd(expression) ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
+        }
+        if (expression instanceof ConditionLocalAndGlobal) {
+            // The WHERE of a view, and the conditions of a search.
+            return expression.getSubexpressionCount() == 1
+                    ? first
+                    : RowExpression.of(Operator.AND, Value.BOOLEAN, operands);
         }
         if (expression instanceof ConditionNot) {
             return not(first);

@@ -36,6 +36,8 @@ final class FirstRows {
     private final boolean isAscending;
     private final boolean isDescending;
 
+    private long droppedRows;
+
     private FirstRows(TableFilter filter, PushdownIndex index, List<IndexCondition> conditions) {
         this.filter = filter;
         this.select = filter.getSelect();
@@ -77,6 +79,13 @@ final class FirstRows {
         return rows == null ? null : new MatchCursor(new Matches(rows, true), null);
     }
 
+    /** Returns how many rows it has read and not returned, since the last call. */
+    long takeDroppedRows() {
+        long count = droppedRows;
+        droppedRows = 0;
+        return count;
+    }
+
     /** Returns null if the rows need too much memory. */
     private List<Row> choose(SessionLocal session, Cursor rows, Search search, int count, boolean wantsLastOfEqual) {
         SortOrder order = select.getSortOrder();
@@ -85,6 +94,7 @@ final class FirstRows {
         BestRows<Row> best = new BestRows<>(count, order);
         Value[] keys = new Value[expressions.size()];
         while ((search.topCount() > 0 || best.size() < count || wantsLastOfEqual) && rows.next()) {
+            droppedRows++;
             Row row = (Row) rows.getSearchRow();
             filter.set(row);
             for (int position : order.getQueryColumnIndexes()) {
@@ -105,6 +115,7 @@ final class FirstRows {
                 return null;
             }
         }
+        droppedRows -= best.size();
         return best.sorted().stream().map(Kept::row).toList();
     }
 }

@@ -42,6 +42,7 @@ final class LocalEvaluation implements ResultCursor {
             if (counts) {
                 run.addCount(passed);
             } else {
+                ShortcutProbe.atEntry();
                 hasRoom = run.add(rows.key(), rows.value());
             }
         }

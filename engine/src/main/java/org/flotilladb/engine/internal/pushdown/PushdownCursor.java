@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.pushdown;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SearchValues;
 import org.flotilladb.engine.internal.plan.HashingCursor;
@@ -105,16 +106,40 @@ public class PushdownCursor extends HashingCursor implements RowsAhead {
             // After prepare(), H2's own next() searches for a list of rows.
             return true;
         }
-        Search search = plan.next(session, listed == null, usedBefore);
+        Search search = plan.next(session, listed == null && !stopsEarly(), usedBefore);
+        if (search.distinctColumns() > 0) {
+            jumps();
+        }
         if (listed instanceof Column column) {
             found = new ListCursor(session, filter.getIndex(), this, column, search);
             return true;
         }
         found = firstRows == null ? null : firstRows.find(session, this, search, each -> open(session, each));
+        if (firstRows != null) {
+            passOver(firstRows.takeDroppedRows());
+        }
         if (found == null) {
             open(session, search);
         }
         return true;
+    }
+
+    @Override
+    protected Cursor searchOf(
+            SessionLocal session, Index other, ArrayList<IndexCondition> conditions, boolean isReverse, int keyCount) {
+        if (!(other instanceof PushdownIndex known) || !known.pushesDown(session)) {
+            return super.searchOf(session, other, conditions, isReverse, keyCount);
+        }
+        RestartingCursor prepared = new RestartingCursor();
+        prepared.setIndex(other, isReverse);
+        prepared.prepare(session, conditions);
+        Search search = Search.plain(isReverse, keyCount);
+        if (prepared.isAlwaysFalse()) {
+            return prepared;
+        }
+        return H2Queries.inColumn(prepared) instanceof Column column
+                ? new ListCursor(session, other, prepared, column, search)
+                : known.find(session, prepared.getStart(), prepared.getEnd(), search);
     }
 
     private Cursor open(SessionLocal session, Search search) {

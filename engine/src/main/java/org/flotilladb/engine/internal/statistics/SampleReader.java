@@ -62,8 +62,8 @@ public final class SampleReader {
     }
 
     private double readRandomNumbers() {
-        Long first = end(false, Long.MAX_VALUE);
-        Long last = end(true, Long.MAX_VALUE);
+        Long first = TableSampler.outermost(reader, prefix, false, Long.MAX_VALUE);
+        Long last = TableSampler.outermost(reader, prefix, true, Long.MAX_VALUE);
         if (first == null || last == null) {
             return 0;
         }
@@ -113,19 +113,12 @@ public final class SampleReader {
 
                     @Override
                     public Long last(long highest) {
-                        return end(true, highest);
+                        return TableSampler.outermost(reader, prefix, true, highest);
                     }
                 })
                 .estimate();
         // The sampler overestimates some distributions of numbers.
         return Math.min(rows, Math.max(2 * expectedRows, picked.size()));
-    }
-
-    /** The first or last row number up to {@code highest}, or null. */
-    private Long end(boolean isLast, long highest) {
-        byte[] limit = highest == Long.MAX_VALUE ? KeyBytes.after(prefix) : KeyBytes.withSigned(prefix, highest + 1);
-        KeyCursor cursor = reader.scan(prefix, limit, isLast, 1);
-        return cursor.next() ? KeyBytes.signedAt(cursor.key(), prefix.length) : null;
     }
 
     private boolean isFull() {

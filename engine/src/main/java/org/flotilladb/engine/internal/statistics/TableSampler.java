@@ -4,6 +4,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * Estimates the number of rows of a table without reading all of them. Small tables are read completely. In larger
@@ -29,6 +32,13 @@ public final class TableSampler {
 
         /** The largest row number up to {@code highest}, or null. */
         Long last(long highest);
+    }
+
+    /** The last or first number up to {@code highest} of the rows with this prefix, or null. */
+    public static Long outermost(KeyTransaction reader, byte[] prefix, boolean isLast, long highest) {
+        byte[] limit = highest == Long.MAX_VALUE ? KeyBytes.after(prefix) : KeyBytes.withSigned(prefix, highest + 1);
+        KeyCursor cursor = reader.scan(prefix, limit, isLast, 1);
+        return cursor.next() ? KeyBytes.signedAt(cursor.key(), prefix.length) : null;
     }
 
     /** Receives rows in ascending order. */

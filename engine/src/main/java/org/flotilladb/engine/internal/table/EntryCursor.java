@@ -109,6 +109,7 @@ final class EntryCursor implements RowsAhead {
     }
 
     EntryRow rowOf(byte[] key, byte[] value) {
+        ShortcutProbe.atEntry();
         return new EntryRow(this, key, value);
     }
 

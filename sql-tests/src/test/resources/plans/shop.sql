@@ -1,0 +1,26 @@
+-- A shop, in SQL that PostgreSQL also accepts. @n is the number of rows of each large table.
+CREATE TABLE customers (id BIGINT PRIMARY KEY, tenant INT NOT NULL, mail VARCHAR(40) NOT NULL UNIQUE, phone VARCHAR(20), name VARCHAR(40), deleted BOOLEAN NOT NULL);
+CREATE TABLE products (id BIGINT PRIMARY KEY, code VARCHAR(20) NOT NULL UNIQUE, cents INT);
+CREATE TABLE orders (id BIGINT PRIMARY KEY, tenant INT NOT NULL, number INT NOT NULL, customer BIGINT NOT NULL, payer BIGINT, state VARCHAR(9) NOT NULL, created BIGINT NOT NULL, cents INT);
+CREATE TABLE lines (ord BIGINT, place INT, product BIGINT NOT NULL, pieces INT, PRIMARY KEY (ord, place));
+CREATE TABLE old_orders (id BIGINT PRIMARY KEY, customer BIGINT NOT NULL, created BIGINT NOT NULL, cents INT);
+INSERT INTO customers SELECT x, MOD(x, 4), 'user' || x || '@example.org', '555-' || x, 'name ' || x, MOD(x, 10) = 0 FROM GENERATE_SERIES(1, @n / 4) t(x);
+INSERT INTO products SELECT x, 'P' || x, MOD(x, 900) FROM GENERATE_SERIES(1, @n / 10) t(x);
+INSERT INTO orders SELECT x, MOD(x, 4), x / 4, 1 + MOD(x * 7, @n / 4), NULLIF(MOD(x * 11, @n / 4), 0), CASE WHEN MOD(x, @n / 20) = 3 THEN 'NEW' ELSE 'DONE' END, x / 3, MOD(x, 500) FROM GENERATE_SERIES(1, @n) t(x);
+INSERT INTO lines SELECT 1 + x / 2, MOD(x, 2), 1 + MOD(x * 13, @n / 10), MOD(x, 5) FROM GENERATE_SERIES(1, @n) t(x);
+INSERT INTO old_orders SELECT -x, 1 + MOD(x * 3, @n / 4), -x, MOD(x, 500) FROM GENERATE_SERIES(1, @n / 4) t(x);
+CREATE INDEX customers_phone ON customers (phone);
+CREATE UNIQUE INDEX orders_number ON orders (tenant, number);
+CREATE INDEX orders_customer ON orders (customer);
+CREATE INDEX orders_payer ON orders (payer);
+CREATE INDEX orders_state ON orders (state);
+CREATE INDEX orders_created ON orders (created, id);
+CREATE INDEX lines_product ON lines (product);
+CREATE INDEX old_orders_customer ON old_orders (customer);
+CREATE INDEX old_orders_created ON old_orders (created, id);
+CREATE VIEW live_customers AS SELECT * FROM customers WHERE NOT deleted;
+CREATE VIEW order_list AS SELECT o.id, o.created, o.state, o.customer, c.name, c.mail FROM orders o JOIN customers c ON c.id = o.customer;
+CREATE VIEW all_orders AS SELECT id, customer, created, cents FROM orders UNION ALL SELECT id, customer, created, cents FROM old_orders;
+CREATE VIEW ranked_orders AS SELECT id, customer, cents, ROW_NUMBER() OVER (PARTITION BY customer ORDER BY id DESC) place FROM orders;
+CREATE VIEW totals AS SELECT customer, COUNT(*) orders, SUM(cents) cents FROM orders GROUP BY customer;
+ANALYZE;
