@@ -183,7 +183,8 @@ final class JudgedGrammar extends QueryGrammar {
         return oneIn(2)
                 ? oneOf("ROW_NUMBER()", "NTILE(3)", "LAG(x.b)", "LEAD(x.b, 2, x.b)") + window + ")"
                 : oneOf("SUM(x.b)", "COUNT(*)", "FIRST_VALUE(x.b)", "LAST_VALUE(x.b)", "NTH_VALUE(x.b, 2)") + window
-                        + frame("ROWS") + ")";
+                        // PostgreSQL counts the current row among its ties also outside the frame.
+                        + frame("ROWS").replaceAll("(FOLLOWING AND.*|PRECEDING) EXCLUDE TIES", "$1") + ")";
     }
 
     private String frame(String unit) {
