@@ -105,6 +105,8 @@ public enum Shortcut {
     HASHED_GROUPS,
     /** The hash table of a view is built from the rows that another use of the view has computed, or will need. */
     SHARED_VIEW,
+    /** The hidden column of an index stands for an expression of the query. */
+    INDEXED_EXPRESSION,
     /** The Stores omit rows or columns. */
     FILTER_AT_STORES,
     /** The Stores aggregate rows. */

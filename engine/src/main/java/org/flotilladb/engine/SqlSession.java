@@ -43,6 +43,11 @@ public interface SqlSession extends AutoCloseable {
         return prepare(sql, work);
     }
 
+    /** Called within the work. Returns null if H2 runs the text as it is, and throws if it has a form that is refused. */
+    default TranslatedText translation(String sql) throws SQLException {
+        return null;
+    }
+
     /** Called within the work, before each execution of a prepared statement of H2. Keeps the types of its result when plans change. */
     void refreshPlan(Statement h2) throws SQLException;
 

@@ -15,6 +15,9 @@ public final class ClusterVersion {
     /** All nodes prove the secret of their account on loopback addresses, so they can demand it. */
     public static final int LOOPBACK_LOGIN = 11;
 
+    /** All nodes can load a definition that calls a JSON function of the schema FLOTILLA. */
+    public static final int JSON_FUNCTIONS = 11;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 11;
 

@@ -247,17 +247,17 @@ public final class FlotillaConnection implements Connection {
 
     @Override
     public Statement createStatement() throws SQLException {
-        return new FlotillaStatement(this, Connection::createStatement);
+        return new FlotillaStatement(this, (h2, _) -> h2.createStatement());
     }
 
     @Override
     public Statement createStatement(int type, int concurrency) throws SQLException {
-        return new FlotillaStatement(this, h2 -> h2.createStatement(type, concurrency));
+        return new FlotillaStatement(this, (h2, _) -> h2.createStatement(type, concurrency));
     }
 
     @Override
     public Statement createStatement(int type, int concurrency, int holdability) throws SQLException {
-        return new FlotillaStatement(this, h2 -> h2.createStatement(type, concurrency, holdability));
+        return new FlotillaStatement(this, (h2, _) -> h2.createStatement(type, concurrency, holdability));
     }
 
     @Override
@@ -291,15 +291,8 @@ public final class FlotillaConnection implements Connection {
         return prepare(sql, (h2, text) -> h2.prepareStatement(text, columnNames));
     }
 
-    /** Prepares the text that H2 gets on its connection. */
-    @FunctionalInterface
-    private interface TextMaker {
-        Statement make(Connection h2, String text) throws SQLException;
-    }
-
-    private PreparedStatement prepare(String sql, TextMaker maker) throws SQLException {
-        String text = PlainTexts.forH2(sql);
-        return new FlotillaPreparedStatement(this, text, h2 -> maker.make(h2, text));
+    private PreparedStatement prepare(String sql, FlotillaStatement.Maker maker) throws SQLException {
+        return new FlotillaPreparedStatement(this, PlainTexts.forH2(sql), maker);
     }
 
     @Override
@@ -318,8 +311,7 @@ public final class FlotillaConnection implements Connection {
     }
 
     private CallableStatement call(String sql, int type, int concurrency) throws SQLException {
-        String text = PlainTexts.forH2(sql);
-        return PreparedCall.of(this, text, h2 -> h2.prepareCall(text, type, concurrency));
+        return PreparedCall.of(this, PlainTexts.forH2(sql), (h2, text) -> h2.prepareCall(text, type, concurrency));
     }
 
     /** Returns metadata that always use the newest catalog, however old the object is. */
@@ -344,8 +336,9 @@ public final class FlotillaConnection implements Connection {
                     default ->
                         onNewestFor(ofUser, h2 -> {
                             Object answer = SystemTableFilter.call(h2, method, arguments);
-                            return IndexInfo.namesConstraints(method.getName())
-                                    ? IndexInfo.withConstraintNames(h2, (ResultSet) answer)
+                            return method.getName().equals("getIndexInfo")
+                                    ? IndexInfo.asWritten(
+                                            h2, (ResultSet) answer, IndexInfo.namesConstraints(method.getName()))
                                     : answer;
                         });
                 }));

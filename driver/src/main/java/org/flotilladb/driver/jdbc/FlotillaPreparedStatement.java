@@ -52,7 +52,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
     private PreparedStatement prepared;
     private Object[] values = new Object[8];
     private int count;
-    private GeneratedKeys batchKeys;
+
     /** Of the statement; -1 before it is needed. */
     private int parameterCount = -1;
 
@@ -152,19 +152,16 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
 
     @Override
     public int executeUpdate() throws SQLException {
-        batchKeys = null;
-        return runChecked(sql, h2 -> planned(h2).executeUpdate());
+        return runChecked(sql, h2 -> (int) update(planned(h2), null, _ -> own(h2).executeUpdate()));
     }
 
     @Override
     public long executeLargeUpdate() throws SQLException {
-        batchKeys = null;
-        return runChecked(sql, h2 -> planned(h2).executeLargeUpdate());
+        return runChecked(sql, h2 -> update(planned(h2), null, _ -> own(h2).executeLargeUpdate()));
     }
 
     @Override
     public boolean execute() throws SQLException {
-        batchKeys = null;
         return runChecked(sql, h2 -> planned(h2).execute());
     }
 
@@ -210,7 +207,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
                 }
             }
         }
-        batchKeys = keys;
+        collectedKeys = keys;
         // H2's statement has the values of the last row of the batch and not the current parameters.
         prepared = null;
         return results.counts();
@@ -236,14 +233,9 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         // A parameter that this row does not set must not keep the value of the previous row.
         statement.clearParameters();
         replay(statement, row, row.length);
-        long updated = planned(statement).executeLargeUpdate();
-        keys.add(statement);
+        long updated = update(planned(statement), null, _ -> statement.executeLargeUpdate());
+        keys.add(keysOf(statement));
         return updated;
-    }
-
-    @Override
-    public ResultSet getGeneratedKeys() throws SQLException {
-        return batchKeys == null ? super.getGeneratedKeys() : batchKeys.toResultSet(h2Connection());
     }
 
     @Override

@@ -8,16 +8,19 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.TranslatedText;
 
 /** A statement. Its executions go through the session, which may move to another connection of H2. */
 class FlotillaStatement implements Statement {
     /** Creates the statement of H2 on a connection. */
     @FunctionalInterface
     interface Maker {
-        Statement make(Connection h2) throws SQLException;
+        /** @param text what H2 must prepare, or null for a plain statement */
+        Statement make(Connection h2, String text) throws SQLException;
     }
 
     /** An operation on the statement of H2. */
@@ -35,6 +38,12 @@ class FlotillaStatement implements Statement {
     private final List<String> batch = new ArrayList<>();
     private Statement delegate;
     private Connection madeOn;
+    /** The text for H2 with which the statement was made. */
+    private String madeWith;
+    /** Whether the last text that was prepared or has run has RETURNING. */
+    private boolean returnsRows;
+    /** Null unless they replace the generated keys of H2's statement. */
+    GeneratedKeys collectedKeys;
     /** Null unless this is a prepared statement or call. */
     private String preparedSql;
 
@@ -81,9 +90,14 @@ class FlotillaStatement implements Statement {
 
     /** Returns the statement of H2 on this connection. Creates it again if it belongs to another one. */
     Statement on(Connection h2) throws SQLException {
-        if (madeOn != h2 || delegate == null) {
+        TranslatedText translated = preparedSql == null ? null : translation(preparedSql);
+        String text = translated == null ? preparedSql : translated.sql();
+        if (madeOn != h2 || delegate == null || !Objects.equals(text, madeWith)) {
             checkOpen();
-            Statement made = maker.make(h2);
+            Statement made = maker.make(h2, text);
+            if (translated != null) {
+                translated.complete((PreparedStatement) made);
+            }
             // The fetch size is set first: H2 rejects a fetch size above the maximum number of rows, but not the
             // reverse.
             if (fetchSize != 0) {
@@ -100,8 +114,46 @@ class FlotillaStatement implements Statement {
             }
             delegate = made;
             madeOn = h2;
+            madeWith = text;
         }
         return delegate;
+    }
+
+    /** Called within the work. */
+    final String textForH2(String sql) throws SQLException {
+        return translation(sql) instanceof TranslatedText translated ? translated.sql() : sql;
+    }
+
+    private TranslatedText translation(String sql) throws SQLException {
+        TranslatedText translated = connection.session().translation(sql);
+        returnsRows = translated != null && translated.returnsRows();
+        return translated;
+    }
+
+    /**
+     * Runs a change, and returns its count. The rows of RETURNING become its generated keys, as with PostgreSQL's driver.
+     *
+     * @param text null for a prepared statement
+     */
+    final long update(Statement h2, String text, Work<? extends Number> plain) throws SQLException {
+        collectedKeys = null;
+        if (!returnsRows) {
+            return plain.run(h2).longValue();
+        }
+        GeneratedKeys keys = new GeneratedKeys();
+        // A limit of rows would also limit the count.
+        h2.setLargeMaxRows(0);
+        try {
+            keys.add(text == null ? ((PreparedStatement) h2).executeQuery() : h2.executeQuery(text));
+        } finally {
+            h2.setLargeMaxRows(maxRows);
+        }
+        collectedKeys = keys;
+        return keys.size();
+    }
+
+    private long updateText(String sql, TextWork<? extends Number> work) throws SQLException {
+        return runText(sql, (h2, text) -> update(h2, text, _ -> work.run(h2, text)));
     }
 
     /** An operation on the statement of H2 with the SQL text for H2. */
@@ -117,7 +169,7 @@ class FlotillaStatement implements Statement {
             return result;
         }
         String text = PlainTexts.forH2(sql);
-        return runChecked(text, h2 -> work.run(h2, text));
+        return runChecked(text, h2 -> work.run(h2, textForH2(text)));
     }
 
     /** Prepares the statement of H2. */
@@ -149,9 +201,12 @@ class FlotillaStatement implements Statement {
     final <T> T runChecked(String sql, Work<T> work) throws SQLException {
         return connection.execute(this, sql, queryTimeoutSeconds, h2 -> {
             Statement statement = on(h2);
+            collectedKeys = null;
             T result = work.run(statement);
             mayBeOutdated = false;
-            connection.noteResult(statement);
+            if (collectedKeys == null) {
+                connection.noteResult(statement);
+            }
             return result;
         });
     }
@@ -261,7 +316,7 @@ class FlotillaStatement implements Statement {
         batch.clear();
         BatchExecution results = new BatchExecution(statements.size());
         for (String sql : statements) {
-            results.run(() -> runText(sql, Statement::executeLargeUpdate));
+            results.run(() -> updateText(sql, Statement::executeLargeUpdate));
         }
         return results.counts();
     }
@@ -283,7 +338,7 @@ class FlotillaStatement implements Statement {
 
     @Override
     public int executeUpdate(String sql) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeUpdate(text));
+        return (int) updateText(sql, (h2, text) -> h2.executeUpdate(text));
     }
 
     @Override
@@ -293,17 +348,17 @@ class FlotillaStatement implements Statement {
 
     @Override
     public int executeUpdate(String sql, int b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeUpdate(text, b));
+        return (int) updateText(sql, (h2, text) -> h2.executeUpdate(text, b));
     }
 
     @Override
     public int executeUpdate(String sql, int[] b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeUpdate(text, b));
+        return (int) updateText(sql, (h2, text) -> h2.executeUpdate(text, b));
     }
 
     @Override
     public int executeUpdate(String sql, String[] b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeUpdate(text, b));
+        return (int) updateText(sql, (h2, text) -> h2.executeUpdate(text, b));
     }
 
     @Override
@@ -323,22 +378,22 @@ class FlotillaStatement implements Statement {
 
     @Override
     public long executeLargeUpdate(String sql) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeLargeUpdate(text));
+        return updateText(sql, (h2, text) -> h2.executeLargeUpdate(text));
     }
 
     @Override
     public long executeLargeUpdate(String sql, int b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
+        return updateText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
     }
 
     @Override
     public long executeLargeUpdate(String sql, int[] b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
+        return updateText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
     }
 
     @Override
     public long executeLargeUpdate(String sql, String[] b) throws SQLException {
-        return runText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
+        return updateText(sql, (h2, text) -> h2.executeLargeUpdate(text, b));
     }
 
     @Override
@@ -425,7 +480,11 @@ class FlotillaStatement implements Statement {
 
     @Override
     public ResultSet getGeneratedKeys() throws SQLException {
-        return h2().getGeneratedKeys();
+        return keysOf(h2());
+    }
+
+    final ResultSet keysOf(Statement h2) throws SQLException {
+        return collectedKeys == null ? h2.getGeneratedKeys() : collectedKeys.toResultSet(h2.getConnection());
     }
 
     @Override

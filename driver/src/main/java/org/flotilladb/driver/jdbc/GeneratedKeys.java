@@ -3,7 +3,6 @@ package org.flotilladb.driver.jdbc;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.h2.jdbc.JdbcConnection;
@@ -20,13 +19,14 @@ final class GeneratedKeys {
     private final List<Column> columns = new ArrayList<>();
     private final List<Value[]> rows = new ArrayList<>();
 
-    void add(Statement statement) throws SQLException {
-        try (ResultSet generated = statement.getGeneratedKeys()) {
+    /** Closes the result. */
+    void add(ResultSet generated) throws SQLException {
+        try (generated) {
             ResultInterface keys = generated.unwrap(JdbcResultSet.class).getResult();
+            if (columns.isEmpty()) {
+                describe(keys);
+            }
             while (keys.next()) {
-                if (columns.isEmpty()) {
-                    describe(keys);
-                }
                 rows.add(keys.currentRow());
             }
         }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.TranslatedText;
 import org.flotilladb.engine.factory.IndexInfo;
 import org.flotilladb.engine.factory.WireValues.WireColumn;
 import org.flotilladb.engine.keyspace.Causes;
@@ -95,8 +96,13 @@ public final class HostedSession implements AutoCloseable {
     public StatementTypes describe(String sql) throws SQLException {
         UnsupportedStatements.check(sql);
         return connection.prepare(this, sql, h2 -> {
-            try (CommandInterface command =
-                    h2.unwrap(JdbcConnection.class).getSession().prepareCommand(sql)) {
+            TranslatedText translated = session.translation(sql);
+            try (CommandInterface command = h2.unwrap(JdbcConnection.class)
+                    .getSession()
+                    .prepareCommand(translated == null ? sql : translated.sql())) {
+                if (translated != null) {
+                    translated.complete(command.getParameters());
+                }
                 return new StatementTypes(
                         command.getParameters().stream()
                                 .map(each -> new WireColumn(
@@ -138,9 +144,7 @@ public final class HostedSession implements AutoCloseable {
         Arrays.setAll(objects, i -> argument(arguments[i], method.getParameterTypes()[i]));
         Object answer = connection.execute(this, null, 0, h2 -> {
             Object plain = ReflectiveProxy.invoke(h2.getMetaData(), method, objects);
-            return namesConstraints && name.equals("getIndexInfo")
-                    ? IndexInfo.withConstraintNames(h2, (ResultSet) plain)
-                    : plain;
+            return name.equals("getIndexInfo") ? IndexInfo.asWritten(h2, (ResultSet) plain, namesConstraints) : plain;
         });
         if (answer instanceof ResultSet table) {
             try (table) {
@@ -201,8 +205,9 @@ public final class HostedSession implements AutoCloseable {
             UnsupportedStatements.check(sql);
             return plain.runChecked(sql, h2 -> {
                 outcome.accept(null);
-                long[] count = {executeUpdate(h2, sql, keys)};
-                outcome.accept(new UpdateResult(count, keys == null ? null : rows(h2.getGeneratedKeys())));
+                String text = plain.textForH2(sql);
+                long[] count = {plain.update(h2, text, _ -> executeUpdate(h2, text, keys))};
+                outcome.accept(new UpdateResult(count, keys == null ? null : rows(plain.keysOf(h2))));
                 return true;
             });
         }
@@ -213,8 +218,9 @@ public final class HostedSession implements AutoCloseable {
             MergedResult merged = new MergedResult();
             ResultInterface generated = null;
             for (int i = 0; i < counts.length; i++) {
-                counts[i] = bind(statement, h2, executions.get(i)).executeLargeUpdate();
-                generated = keys == null ? null : rows(h2.getGeneratedKeys());
+                PreparedStatement bound = bind(statement, h2, executions.get(i));
+                counts[i] = statement.update(bound, null, _ -> bound.executeLargeUpdate());
+                generated = keys == null ? null : rows(statement.keysOf(h2));
                 if (generated != null && counts.length > 1) {
                     merged.add(generated);
                     generated = merged.getResult();

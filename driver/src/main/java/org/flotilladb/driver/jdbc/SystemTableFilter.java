@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
+import org.flotilladb.engine.factory.IndexInfo;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.jdbc.JdbcResultSet;
 import org.h2.result.ResultInterface;
@@ -11,7 +12,7 @@ import org.h2.result.SimpleResult;
 
 /**
  * Leaves the tables of the schema FLOTILLA out of the metadata, unless a call names that schema. A tool that asks for the columns of JOBS in
- * any schema would mix them with those of the application's table. Stateless.
+ * any schema would mix them with those of the application's table. The hidden columns of indexes are left out, too. Stateless.
  */
 final class SystemTableFilter {
     private static final String SCHEMA = "FLOTILLA";
@@ -34,7 +35,9 @@ final class SystemTableFilter {
                 kept.addColumn(rows.getAlias(i), rows.getColumnName(i), rows.getColumnType(i));
             }
             while (rows.next()) {
-                if (!SCHEMA.equalsIgnoreCase(rows.currentRow()[1].getString())) {
+                if (!SCHEMA.equalsIgnoreCase(rows.currentRow()[1].getString())
+                        && !(method.getName().contains("Column")
+                                && IndexInfo.isHiddenColumn(rows.currentRow()[3].getString()))) {
                     kept.addRow(rows.currentRow());
                 }
             }

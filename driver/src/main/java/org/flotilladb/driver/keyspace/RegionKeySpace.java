@@ -29,6 +29,7 @@ import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.TransactionClient;
@@ -169,6 +170,11 @@ public final class RegionKeySpace implements KeySpace {
     @Override
     public void countRemoteQuery(RemoteReadReason reason) {
         client.countRemoteQuery(reason.counterName());
+    }
+
+    @Override
+    public boolean isUpgrading() {
+        return !isOfThisProcess() && client.placement().clusterVersion() < ClusterVersion.JSON_FUNCTIONS;
     }
 
     @Override

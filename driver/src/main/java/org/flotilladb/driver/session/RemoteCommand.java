@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.driver.session.RemoteCalls.CallResult;
+import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.SqlTokens;
 import org.flotilladb.engine.factory.WireValues;
 import org.flotilladb.engine.factory.WireValues.WireColumn;
@@ -78,7 +79,9 @@ final class RemoteCommand implements CommandInterface {
             List<List<SqlTokens.Token>> start =
                     SqlTokens.statements(sql.substring(0, Math.min(sql.length(), FIRST_WORD_CHARS)));
             String word = start.isEmpty() ? "" : start.get(0).get(0).text();
-            if (QUERIES.contains(word) || UPDATES.contains(word)) {
+            // Only the node can tell whether these words are keywords.
+            boolean isDoubtful = SqlText.contains(sql, word.equals("WITH") ? "INSERT" : "RETURNING");
+            if (!isDoubtful && (QUERIES.contains(word) || UPDATES.contains(word))) {
                 return QUERIES.contains(word);
             }
         }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.feature.admin.AdminFunctions;
 import org.flotilladb.engine.internal.feature.admin.ClusterTables;
 import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
@@ -23,7 +24,9 @@ import org.flotilladb.engine.internal.feature.history.PastFunctions;
 import org.flotilladb.engine.internal.feature.history.SubscriptionFunctions;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.json.JsonFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.session.AdvisoryLocks;
 import org.flotilladb.engine.internal.session.StalenessFunction;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
@@ -95,8 +98,12 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_STORE_GONE", AdminFunctions.class, "storeGone"),
             new Function("FLOTILLA_SET_PLACEMENT", AdminFunctions.class, "setPlacement"));
 
-    private static final Map<String, Function> BY_NAME =
-            FUNCTIONS.stream().collect(Collectors.toUnmodifiableMap(Function::name, each -> each));
+    private static final Map<String, Function> BY_NAME = Stream.of(
+                    FUNCTIONS.stream(),
+                    functions(JsonFunctions.class, JsonFunctions.METHODS),
+                    functions(AdvisoryLocks.class, AdvisoryLocks.METHODS))
+            .flatMap(each -> each)
+            .collect(Collectors.toUnmodifiableMap(Function::name, each -> each));
 
     private final Map<String, Table> tables;
     /** Each function is created at its first use: all of them would take longer than the rest of a new mirror. */
@@ -113,6 +120,11 @@ final class AdminSchema extends Schema {
         tables = new ClusterTables(this, OBJECT_ID, BatchCheckpoint::nameOf).tables();
     }
 
+    /** The translation of PostgreSQL's syntax calls these. */
+    private static Stream<Function> functions(Class<?> owner, Map<String, String> methods) {
+        return methods.entrySet().stream().map(each -> new Function(each.getKey(), owner, each.getValue()));
+    }
+
     /** Adds the schema before H2 loads the catalog, whose objects may refer to it. */
     static void addTo(Database database) {
         database.addDatabaseObject(database.getSystemSession(), new AdminSchema(database));
@@ -126,6 +138,7 @@ final class AdminSchema extends Schema {
                 function.owner.getName() + "." + function.method,
                 true);
         alias.setTemporary(true);
+        alias.setDeterministic(function.owner == JsonFunctions.class);
         H2Expressions.acceptResults(alias);
         return alias;
     }

@@ -9,6 +9,7 @@ import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.ShownColumns;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.CatalogTable;
@@ -47,6 +48,7 @@ public final class FlotillaTableEngine implements TableEngine {
             }
             return TemporaryTable.create(data, mirror, mirror.temporaries());
         }
+        ShownColumns.installFor(data.session, data.columns);
         if (data.id == CATALOG_ID) {
             return new CatalogTable(data, mirror, AdminSchema::addTo);
         }

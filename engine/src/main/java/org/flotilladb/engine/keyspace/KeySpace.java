@@ -53,6 +53,11 @@ public interface KeySpace extends AutoCloseable {
         return true;
     }
 
+    /** Whether a node may still be of a release without the JSON functions. */
+    default boolean isUpgrading() {
+        return false;
+    }
+
     /** The absolute path of a {@code file:} database; empty for all others. */
     default String directory() {
         return "";

@@ -17,10 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.sql.CastRewriter;
+import org.flotilladb.postgres.sql.ClientText;
 import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.sql.SelectRewriter;
-import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.value.BinaryFormat;
 import org.flotilladb.postgres.value.TextFormat;
 import org.flotilladb.postgres.value.WireType;
@@ -92,7 +93,7 @@ class PortFuzzTest {
             MemoryAccount memory = new MemoryAccount(new AtomicLong());
             StringBuilder result = new StringBuilder();
             try {
-                for (TokenList tokens : TokenList.split(sql, rules, memory)) {
+                for (TokenList tokens : ClientText.split(sql, rules, memory)) {
                     result.append(TokenList.text(
                                     SelectRewriter.rewrite(CastRewriter.rewrite(tokens, true), rules, memory)
                                             .copy()))

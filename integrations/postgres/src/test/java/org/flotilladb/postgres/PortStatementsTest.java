@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
 import java.time.LocalDateTime;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -61,6 +63,33 @@ class PortStatementsTest {
             }
             assertEquals("1 2 C 2 E:23505 Z:I", client.sync());
             assertEquals("", ids());
+        }
+    }
+
+    @Test
+    void upsertTakesTypesOfItsColumnsAndReturnsRows() throws Exception {
+        try (Connection client = port.client()) {
+            run(
+                    client,
+                    "ALTER TABLE items ADD doc jsonb DEFAULT '{}', ADD tags text[] DEFAULT '{a,b}', ADD seen timestamptz");
+            try (PreparedStatement upsert = client.prepareStatement(
+                    "INSERT INTO items (id) VALUES (?) ON CONFLICT (id) DO UPDATE SET doc = ? RETURNING doc->>'a', CARDINALITY(tags)",
+                    Statement.RETURN_GENERATED_KEYS)) {
+                upsert.setInt(1, 1);
+                upsert.setObject(2, "{\"a\": 5}", Types.OTHER);
+                for (String member : new String[] {null, "5"}) {
+                    assertEquals(1, upsert.executeUpdate());
+                    ResultSet returned = upsert.getGeneratedKeys();
+                    assertTrue(returned.next());
+                    assertEquals(member + " 2", returned.getString(1) + " " + returned.getInt(2));
+                }
+            }
+            assertEquals(
+                    "1",
+                    rows(
+                            client,
+                            "UPDATE items SET doc = jsonb_set(doc, '{a}', '6') WHERE doc @> '{\"a\": 5.0}' RETURNING id"));
+            assertEquals("1", rows(client, "DELETE FROM items WHERE doc->'a' = '6' RETURNING id"));
         }
     }
 
@@ -202,9 +231,9 @@ class PortStatementsTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "INSERT INTO items VALUES (1) RETURNING id | FINAL TABLE",
-                "INSERT INTO items VALUES (1) ON CONFLICT DO NOTHING | MERGE",
+                "SELECT * FROM items a FULL JOIN items b ON a.id = b.id | UNION ALL",
                 "SELECT now() - interval '1 hour' | INTERVAL '1' HOUR",
+                "SELECT '1 day'::interval | INTERVAL '1' HOUR",
                 "COPY items TO STDOUT | export",
                 "DECLARE c CURSOR FOR TABLE items | fetch size",
                 "SELECT E'\\101' | parameter",

@@ -5,7 +5,6 @@ import static org.flotilladb.postgres.TestPort.assertState;
 import static org.flotilladb.postgres.TestPort.rows;
 import static org.flotilladb.postgres.TestPort.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -310,17 +309,6 @@ class PortValuesTest {
                     rows(
                             client,
                             "SELECT EXTRACT(HOUR FROM placed), EXTRACT(HOUR FROM placed AT LOCAL), DATE_TRUNC('day', placed AT LOCAL) FROM moments"));
-        }
-    }
-
-    @Test
-    void typesOfTheOtherDialectNameTheirAlternative() throws Exception {
-        try (Connection client = port.client()) {
-            for (String type : List.of("jsonb", "timestamptz", "int[]")) {
-                assertTrue(assertState("0A000", () -> run(client, "CREATE TABLE other (v " + type + ")"))
-                        .contains("INTEGER ARRAY"));
-            }
-            assertState("0A000", () -> run(client, "SELECT '1 day'::interval"));
         }
     }
 

@@ -1,14 +1,17 @@
 package org.flotilladb.sqltests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -18,7 +21,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.server.cli.Main;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -91,6 +97,75 @@ class ApplicationClusterTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void contendedUpsertsCountEachIncrementOnceThroughAKill() throws Exception {
+        ask(
+                0,
+                "CREATE TABLE hits (id bigserial PRIMARY KEY, k BIGINT UNIQUE, n INT); CREATE TABLE done (id VARCHAR PRIMARY KEY)");
+        for (int i = 0; i < 3; i++) {
+            ask(i, "upserts " + i);
+        }
+        for (int i = 0; i < 10; i++) {
+            othersContinue(-1);
+        }
+        int killed = leader();
+        instances.get(killed).kill();
+        for (int i = 0; i < 10; i++) {
+            othersContinue(killed);
+        }
+        List<String> acknowledged = instances.stream()
+                .flatMap(each -> each.output().stream())
+                .filter(line -> line.startsWith("done "))
+                .map(line -> "'" + line.substring("done ".length()) + "'")
+                .toList();
+        int other = (killed + 1) % 3;
+        assertEquals(
+                "" + acknowledged.size(),
+                ask(other, "SELECT COUNT(*) FROM done WHERE id IN (" + String.join(",", acknowledged) + ")"));
+        assertEquals("TRUE", ask(other, "SELECT SUM(n) = (SELECT COUNT(*) FROM done) AND MAX(n) > 1 FROM hits"));
+        assertEquals(List.of(), failures(killed));
+    }
+
+    @Test
+    @Tag("process")
+    void serversOnTheDirectoriesOfStoppedInstancesRepairAMigration() throws Exception {
+        String url = "jdbc:flotilla://" + String.join(",", addresses) + "/main";
+        Path script = Files.createDirectory(folder.resolve("scripts")).resolve("V2__two.sql");
+        Flyway flyway = Flyway.configure()
+                .dataSource(url, "", "")
+                .baselineOnMigrate(true)
+                .locations("filesystem:" + script.getParent())
+                .load();
+        Files.writeString(script, "CREATE TABLE a (id INT); CREATE TABLE b (id wrong);");
+        assertThrows(FlywayException.class, flyway::migrate);
+        kill();
+        for (int i = 0; i < 3; i++) {
+            instances.set(
+                    i,
+                    JavaProcess.start(
+                            folder,
+                            Main.class.getName(),
+                            List.of(
+                                    "server",
+                                    "--data",
+                                    folder.resolve("data" + i).toString(),
+                                    "--listen",
+                                    addresses.get(i))));
+        }
+        try (Connection connection = DriverManager.getConnection(url + ";OPERATION_TIMEOUT_MS=" + TIMEOUT_MS);
+                Statement statement = connection.createStatement()) {
+            statement.execute("DROP TABLE a; DELETE FROM \"flyway_schema_history\" WHERE NOT \"success\"");
+        }
+        kill();
+        for (int i = 0; i < 3; i++) {
+            instances.set(i, start(i));
+        }
+        awaitReady(0);
+        Files.writeString(script, "CREATE TABLE a (id INT); CREATE TABLE b (id INT);");
+        assertEquals(1, flyway.migrate().migrationsExecuted);
+    }
+
     /**
      * An application that continuously updates its own row. Each line of its input contains a number and a statement.
      * It prints the number and the first value of the result.
@@ -115,8 +190,9 @@ class ApplicationClusterTest {
         }
 
         private static String answer(FlotillaDataSource source, Statement statement, String line) throws SQLException {
-            if (line.startsWith("load ")) {
-                Thread load = new Thread(() -> load(source, line.substring("load ".length())));
+            if (line.startsWith("load ") || line.startsWith("upserts ")) {
+                String id = line.substring(line.indexOf(' ') + 1);
+                Thread load = new Thread(line.startsWith("load ") ? () -> load(source, id) : () -> upsert(source, id));
                 load.setDaemon(true);
                 load.start();
                 return "begins";
@@ -130,6 +206,27 @@ class ApplicationClusterTest {
             try (ResultSet rows = statement.getResultSet()) {
                 rows.next();
                 return rows.getString(1);
+            }
+        }
+
+        /** All instances take their key from the clock, so they often insert the same one. */
+        private static void upsert(FlotillaDataSource source, String id) {
+            for (long number = 0; ; number++) {
+                try (Connection connection = source.getConnection();
+                        Statement statement = connection.createStatement()) {
+                    connection.setAutoCommit(false);
+                    statement.execute("INSERT INTO hits (k, n) VALUES (" + System.currentTimeMillis() / 50
+                            + ", 1) ON CONFLICT (k) DO UPDATE SET n = hits.n + 1");
+                    statement.execute("INSERT INTO done VALUES ('" + id + "-" + number + "')");
+                    connection.commit();
+                    System.out.println("done " + id + "-" + number);
+                    UPDATES.incrementAndGet();
+                } catch (SQLException e) {
+                    // The kill may end a transaction, or hide its outcome.
+                    if (!e.getSQLState().matches("(40|08|HYT).*")) {
+                        System.out.println("failed: " + e.getSQLState() + " " + e.getMessage());
+                    }
+                }
             }
         }
 

@@ -112,9 +112,11 @@ class ShortcutComparisonTest {
 
     private static List<Shortcut> rare(Totals totals) {
         return Stream.of(Shortcut.values())
-                // PlanComparisonTest requires these. To wait for them here would take most of the time.
-                .filter(shortcut ->
-                        shortcut != Shortcut.PLANNED_JOIN && !PlanComparisonTest.OF_SHORT_QUERIES.contains(shortcut))
+                // PlanComparisonTest and FormsComparisonTest require these. To wait for them here would take most of
+                // the time.
+                .filter(shortcut -> shortcut != Shortcut.PLANNED_JOIN
+                        && shortcut != Shortcut.INDEXED_EXPRESSION
+                        && !PlanComparisonTest.OF_SHORT_QUERIES.contains(shortcut))
                 .filter(shortcut -> totals.statementsWith.getOrDefault(shortcut, 0) < MIN_USES)
                 .toList();
     }

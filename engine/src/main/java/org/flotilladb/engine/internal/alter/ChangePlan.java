@@ -59,7 +59,9 @@ final class ChangePlan implements AutoCloseable {
         this.run = run;
         JobStatement statement = state.statement;
         this.before = TableShape.ofAll(run);
-        run.execute(statement.definition());
+        for (String definition : statement.definitions()) {
+            run.execute(definition);
+        }
         this.after = TableShape.ofAll(run);
         this.source = statement.query() == null ? before.get(run.watcher().changedTable()) : null;
         Map<Long, KeySpaceTable> tables = run.tables();

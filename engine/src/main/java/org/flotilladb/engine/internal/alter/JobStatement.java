@@ -120,10 +120,12 @@ public record JobStatement(
         return new StatementText(sql, Mode.getInstance(mode)).queryOfTable();
     }
 
-    /** Returns the statement that changes only the catalog, if all tables are empty. */
-    String definition() {
+    /** Returns the statements that change only the catalog, if all tables are empty. */
+    List<String> definitions() {
         String query = query();
-        return query == null ? sql : sql.substring(0, sql.lastIndexOf(query)) + query + "\nWITH NO DATA";
+        return query == null
+                ? new StatementText(sql, Mode.getInstance(mode)).parts()
+                : List.of(sql.substring(0, sql.lastIndexOf(query)) + query + "\nWITH NO DATA");
     }
 
     public void write(RowWriter out) {

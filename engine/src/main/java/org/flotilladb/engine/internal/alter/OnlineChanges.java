@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.alter;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -57,6 +58,8 @@ public final class OnlineChanges {
     private final FlotillaDatabase database;
     private final JobRegistry jobs;
     private long deadlineNs;
+    /** The statement of the user if the job has several steps for it, which cannot run in another way. Otherwise null. */
+    private String written;
 
     /** @param timeoutMs how long the statement waits for other jobs and DDL statements */
     public OnlineChanges(FlotillaDatabase database, long timeoutMs) {
@@ -81,6 +84,16 @@ public final class OnlineChanges {
         }
     }
 
+    /** Runs statements that must change the catalog together, or throws. At most one of them may copy the table. */
+    public void runSteps(String ofUser, List<String> steps, SessionLocal session) throws SQLException {
+        written = ofUser;
+        if (!run(String.join(";\n", steps), session)) {
+            throw SqlErrorConverter.unsupported(
+                    "This index on a table with a column that depends on the session, or on a function that reads tables,",
+                    "add a generated column, and index that");
+        }
+    }
+
     private boolean runJob(JobStatement statement, SessionLocal session) throws SQLException {
         boolean hasCheckedRows = false;
         while (true) {
@@ -92,10 +105,13 @@ public final class OnlineChanges {
                 CatalogMirror.of(session).state(session).joinApplication(edit.transaction());
                 prepare(state, edit.transaction());
                 Work work = plan(edit, state);
-                if (work == Work.NO_JOB) {
+                if (work == Work.NO_JOB && (written == null || edit.isCommitted())) {
                     return edit.isCommitted();
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
+                if (work == Work.NO_JOB && others.isEmpty()) {
+                    return false;
+                }
                 if (others.isEmpty() && (hasCheckedRows || work == Work.JOB)) {
                     job = start(edit, state);
                 }
@@ -176,7 +192,7 @@ public final class OnlineChanges {
     }
 
     /** Completes the first checkpoint. */
-    private Work plan(CatalogEdit edit, ChangeCheckpoint state) {
+    private Work plan(CatalogEdit edit, ChangeCheckpoint state) throws SQLException {
         try (ChangePlan plan = ChangePlan.of(database, edit.transaction(), state)) {
             if (!plan.suitsJob()) {
                 // The catalog of a dry run lacks the change logs of other jobs.
@@ -209,6 +225,9 @@ public final class OnlineChanges {
             state.parents = plan.parents();
             return plan.canRejectRows() ? Work.CHECK_AND_JOB : Work.JOB;
         } catch (SQLException e) {
+            if (written != null) {
+                throw e;
+            }
             // The session runs the statement itself, and reports its error.
             return Work.NO_JOB;
         }
@@ -227,7 +246,7 @@ public final class OnlineChanges {
     private LeasedJob start(CatalogEdit edit, ChangeCheckpoint state) {
         long id = jobs.reserveId(JobKind.SCHEMA_CHANGE);
         edit.logChanges(state.loggedTables(), id);
-        String sql = state.statement.sql().strip();
+        String sql = Objects.requireNonNullElse(written, state.statement.sql()).strip();
         String description = sql.substring(0, Math.min(sql.length(), MAX_DESCRIPTION_LENGTH));
         LeasedJob job = jobs.record(
                 edit.transaction(), id, JobKind.SCHEMA_CHANGE, description, state.statement.user(), state.toBytes());

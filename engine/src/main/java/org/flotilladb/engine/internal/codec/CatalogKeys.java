@@ -109,6 +109,11 @@ public final class CatalogKeys {
         return meta(database, 'w').toBytes();
     }
 
+    /** The key of an advisory lock, which never has a value. A pair of numbers differs from each single one. */
+    public static byte[] advisoryLock(long database, boolean isPair, long number) {
+        return meta(database, 'z').add(isPair ? 2 : 1).addSigned(number).toBytes();
+    }
+
     /** The key of the next free table number. */
     public static byte[] nextTable(long database) {
         return meta(database, 'p').toBytes();

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import org.h2.api.ErrorCode;
 import org.h2.command.Parser;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.Insert;
@@ -25,24 +24,14 @@ import org.h2.value.ValueBigint;
 import org.h2.value.ValueNull;
 
 /**
- * Runs the clause ON DUPLICATE KEY UPDATE of one execution of an INSERT. H2 would search the row by the expressions in the statement. These lack
- * defaults, generated columns, conversions and the changes of triggers, so it would update other rows, or none. Here the rejected row
- * itself decides, and H2 then skips it as for INSERT IGNORE. Used by the thread of the session.
+ * Runs the clause ON DUPLICATE KEY UPDATE. H2 would search the row by the expressions in the statement, and so update other rows, or none.
  */
-public final class DuplicateKeyUpdate implements RunningCommand.Kept {
-    /** Each further attempt needs another transaction that inserts the key, and one that deletes it. */
-    private static final int MAX_ATTEMPTS = 64;
-
-    private final RunningCommand running;
-    private final Insert insert;
+final class DuplicateKeyUpdate extends Upsert {
     private final Map<?, ?> assignments;
-    private final boolean ignored;
 
     private DuplicateKeyUpdate(RunningCommand running, Insert insert) {
-        this.running = running;
-        this.insert = insert;
+        super(running, insert);
         assignments = (Map<?, ?>) H2Fields.INSERT_UPDATES.get(insert);
-        ignored = H2Fields.INSERT_IGNORES.isSet(insert);
         if (assignments != null) {
             // The answer depends on the assignments, and the statement keeps it.
             running.runsCode();
@@ -51,55 +40,30 @@ public final class DuplicateKeyUpdate implements RunningCommand.Kept {
     }
 
     /** Returns null unless the next row of the table comes from an INSERT with this clause. */
-    public static DuplicateKeyUpdate of(SessionLocal session, Table table) {
-        RunningCommand running = session.getMode().onDuplicateKeyUpdate ? RunningCommand.of(session) : null;
-        if (running == null) {
-            return null;
-        }
+    static DuplicateKeyUpdate of(RunningCommand running, Table table) {
         for (DataChangeStatement change : running.changes().reversed()) {
             // H2 gives an INSERT within a query a receiver for its rows while it runs.
             if (change instanceof Insert insert
                     && insert.getTable().equals(table)
                     && (insert.equals(running.statement()) || H2Fields.INSERT_RECEIVER.get(insert) != null)) {
                 DuplicateKeyUpdate clause =
-                        RunningCommand.once(session, insert, () -> new DuplicateKeyUpdate(running, insert));
+                        RunningCommand.once(running.session(), insert, () -> new DuplicateKeyUpdate(running, insert));
                 return clause.assignments == null || H2Fields.INSERTS_DIRECTLY.isSet(insert) ? null : clause;
             }
         }
         return null;
     }
 
-    /** Called before H2 completes a new row. A duplicate in the statement of a trigger must fail the INSERT. */
-    public static void rowBegins(SessionLocal session, Table table) {
-        if (of(session, table) instanceof DuplicateKeyUpdate clause) {
-            H2Fields.INSERT_IGNORES.set(clause.insert, false);
-        }
-    }
-
-    /** Adds a row, or updates the one with its key and throws the error that H2 now ignores. */
+    @Override
     public void addOrUpdate(Row row, Runnable add) {
-        // An attempt gives the row a number, and references to its stored LOBs.
-        Value[] values = row.getValueList().clone();
         long number = row.getKey();
-        for (int attempt = 1; ; attempt++) {
-            try {
-                add.run();
-                return;
-            } catch (DbException e) {
-                if (e.getErrorCode() != ErrorCode.DUPLICATE_KEY_1
-                        || !(e.getSource() instanceof Index index)
-                        || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
-                if (update(index, row.getKey(), values)) {
-                    H2Fields.INSERT_IGNORES.set(insert, true);
-                    throw e;
-                }
+        for (int attempt = 1; duplicateOf(row, add) instanceof DbException duplicate; attempt++) {
+            if (attempt == MAX_ATTEMPTS) {
+                throw duplicate;
+            } else if (update((Index) duplicate.getSource(), row.getKey(), row.getValueList())) {
+                throw skipped(duplicate, 0);
             }
             row.setKey(number);
-            for (int i = 0; i < values.length; i++) {
-                row.setValue(i, values[i]);
-            }
         }
     }
 
@@ -150,7 +114,7 @@ public final class DuplicateKeyUpdate implements RunningCommand.Kept {
     @Override
     public void close() {
         H2Fields.INSERT_UPDATES.set(insert, assignments);
-        H2Fields.INSERT_IGNORES.set(insert, ignored);
+        super.close();
         H2Fields.REJECTED_ROW.set(insert, null);
     }
 

@@ -17,13 +17,17 @@ import org.h2.expression.analysis.DataAnalysisOperation;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.Comparison;
 import org.h2.expression.condition.ConditionAndOr;
+import org.h2.expression.condition.ConditionAndOrN;
 import org.h2.expression.condition.ConditionInQuery;
 import org.h2.expression.condition.ExistsPredicate;
+import org.h2.expression.function.DateTimeFunction;
+import org.h2.expression.function.JavaFunction;
 import org.h2.result.ResultInterface;
 import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
 import org.h2.table.ColumnTemplate;
+import org.h2.util.StringUtils;
 import org.h2.value.Value;
 
 /** The private parts of H2's expressions. Stateless. */
@@ -119,6 +123,34 @@ public final class H2Expressions {
 
     public static Expression leftOf(Expression in) {
         return (Expression) H2Fields.IN_LEFT.get(QuantifiedComparison.written(in));
+    }
+
+    /** The conditions that a parsed one joins with AND. */
+    public static List<Expression> conjuncts(Expression condition) {
+        boolean splits =
+                (condition instanceof ConditionAndOr || condition instanceof ConditionAndOrN) && isAnd(condition);
+        return splits
+                ? operands(condition).stream()
+                        .flatMap(each -> conjuncts(each).stream())
+                        .toList()
+                : List.of(condition);
+    }
+
+    public static FunctionAlias functionOf(Expression javaFunction) {
+        return (FunctionAlias) H2Fields.FUNCTION_ALIAS.get(javaFunction);
+    }
+
+    /** The name of the function in the schema FLOTILLA that a part calls, in upper case. Otherwise empty. */
+    public static String ownFunctionName(Object part) {
+        FunctionAlias function = part instanceof JavaFunction call ? functionOf(call) : null;
+        return function != null
+                        && function.getSchema().getName().equals(FunctionPath.schemaName(function.getDatabase()))
+                ? StringUtils.toUpperEnglish(function.getName())
+                : "";
+    }
+
+    public static int timeField(DateTimeFunction function) {
+        return (int) H2Fields.TIME_FIELD.get(function);
     }
 
     public static Sequence sequence(Expression sequenceValue) {

@@ -49,6 +49,8 @@ enum H2Fields {
     PLANS_ALWAYS("prepareAlways", "command.Prepared"),
     SCANNED_ROWS("rowScanCount", "command.Prepared"),
     // Statements.
+    PARAMETER_COLUMN("column", "expression.Parameter"),
+    TIME_FIELD("field", "expression.function.DateTimeFunction"),
     EXPLAIN_RUNS("executeCommand", "command.dml.Explain"),
     PROCEDURE("procedure", "command.dml.ExecuteProcedure"),
     PROCEDURE_NAME("procedureName", "command.ddl.DeallocateProcedure", "command.ddl.PrepareProcedure"),
@@ -66,6 +68,8 @@ enum H2Fields {
     REJECTED_ROW("onDuplicateKeyRow", "command.dml.Insert"),
     UPDATE_OF_INSERT("onDuplicateKeyInsert", "command.dml.Update"),
     MERGE_COLUMNS("columns", "command.dml.Merge"),
+    INSERT_COLUMNS("columns", "command.dml.Insert"),
+    ASSIGNED_VALUE("expression", "command.dml.SetClauseList$SetSimple"),
     MERGED_ROWS("targetRowidsRemembered", "command.dml.MergeUsing"),
     ROWS_BEFORE_MERGE("affectedTargetRowsBefore", "command.dml.MergeUsing"),
     SET_CLAUSES("setClauseList", "command.dml.Update"),

@@ -9,6 +9,7 @@ import org.h2.message.DbException;
 enum H2Methods {
     RECOMPILE("recompileIfRequired", "command.CommandContainer"),
     INDEX_SORTS("getIndexSorts", "command.query.Select"),
+    META_TABLES("fillMap", "schema.InformationSchema"),
     SET_COLUMNS("setColumns", "table.Table"),
     REGEXP_FLAGS("makeRegexpFlags", "expression.function.RegexpFunction"),
     ADD_TO_AGGREGATE("add", "expression.aggregate.AggregateData"),

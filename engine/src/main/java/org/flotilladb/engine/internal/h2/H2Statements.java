@@ -4,13 +4,18 @@ import java.sql.PreparedStatement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterTableAddConstraint;
 import org.h2.command.ddl.CreateTableData;
+import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.Delete;
+import org.h2.command.dml.Insert;
 import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
 import org.h2.engine.DbObject;
@@ -60,6 +65,26 @@ public final class H2Statements {
     public static boolean assigns(Update update, int column) {
         return ((Object[]) H2Fields.ASSIGNMENTS.get(H2Fields.SET_CLAUSES.get(update)))[column] != null
                 || update.getTable().getColumn(column).isGenerated();
+    }
+
+    /** The expressions that the VALUES of an INSERT or the SET of an UPDATE give to single columns. */
+    public static Stream<Map.Entry<Column, Expression>> assigned(DataChangeStatement change) {
+        if (change instanceof Insert) {
+            Column[] columns = Objects.requireNonNullElseGet(
+                    (Column[]) H2Fields.INSERT_COLUMNS.get(change), change.getTable()::getVisibleColumns);
+            return valueRows(change).stream()
+                    .map(Expression[].class::cast)
+                    .flatMap(row -> IntStream.range(0, Math.min(row.length, columns.length))
+                            .mapToObj(i -> Map.entry(columns[i], row[i])));
+        }
+        Object[] actions = change instanceof Update
+                ? (Object[]) H2Fields.ASSIGNMENTS.get(H2Fields.SET_CLAUSES.get(change))
+                : new Object[0];
+        return IntStream.range(0, actions.length)
+                .filter(i -> actions[i] != null
+                        && actions[i].getClass().getSimpleName().equals("SetSimple"))
+                .mapToObj(i -> Map.entry(
+                        change.getTable().getColumn(i), (Expression) H2Fields.ASSIGNED_VALUE.get(actions[i])));
     }
 
     public static String procedureName(Prepared prepareOrDeallocate) {

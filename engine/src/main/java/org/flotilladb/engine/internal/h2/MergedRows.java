@@ -1,8 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.ShortcutProbe;
 import org.h2.command.dml.MergeUsing;
@@ -14,7 +12,6 @@ import org.h2.result.Row;
  */
 final class MergedRows {
     private static final int MAX_ROWS_IN_H2 = 1024;
-    private static final int ENTRY_BYTES = 80;
 
     private final Set<Long> inH2;
 
@@ -24,8 +21,7 @@ final class MergedRows {
      */
     private final List<Row> rowsBefore;
 
-    /** One bit for each of 64 consecutive row numbers. */
-    private final Map<Long, Long> words = new HashMap<>();
+    private final RowNumberSet earlier = new RowNumberSet();
 
     @SuppressWarnings("unchecked")
     MergedRows(MergeUsing statement) {
@@ -37,10 +33,10 @@ final class MergedRows {
     void matches(Row row) {
         long rowNumber = row.getKey();
         if (inH2.size() >= ShortcutProbe.rows(MAX_ROWS_IN_H2)) {
-            inH2.forEach(number -> words.merge(number >> 6, 1L << number, (a, b) -> a | b));
+            inH2.forEach(earlier::add);
             inH2.clear();
         }
-        if ((words.getOrDefault(rowNumber >> 6, 0L) & (1L << rowNumber)) != 0) {
+        if (earlier.contains(rowNumber)) {
             inH2.add(rowNumber);
         }
         rowsBefore.clear();
@@ -50,6 +46,6 @@ final class MergedRows {
     }
 
     long sizeBytes() {
-        return (long) words.size() * ENTRY_BYTES;
+        return earlier.sizeBytes();
     }
 }

@@ -119,6 +119,10 @@ public final class RunningCommand {
     /** Null unless the statement is a MERGE that has matched a row. */
     private MergedRows merged;
 
+    /** Null unless the statement is an upsert of several rows that has written one. */
+    private RowNumberSet upserted;
+    /** For the bottom: null unless the user has written its statement with ON CONFLICT. */
+    private ConflictClause conflictClause;
     /** Receives the progress of the statement's queries, or null. */
     private LongConsumer watcher;
 
@@ -375,13 +379,17 @@ public final class RunningCommand {
     /** Returns whether a function or trigger may change variables or tables while the statement runs. */
     public boolean runsCode() {
         if (runsCode == null) {
-            runsCode = CommandTree.any(
-                    statement,
-                    part -> StatementEffects.hasEffects(part)
-                            || StatementEffects.passesConnection(part)
-                            || (part instanceof DataChangeStatement change && StatementEffects.tablesRunCode(change)));
+            runsCode = runsCode(statement) || (conflictClause() != null && conflictClause().runsCode);
         }
         return runsCode;
+    }
+
+    static boolean runsCode(Prepared statement) {
+        return CommandTree.any(
+                statement,
+                part -> StatementEffects.hasEffects(part)
+                        || StatementEffects.passesConnection(part)
+                        || (part instanceof DataChangeStatement change && StatementEffects.tablesRunCode(change)));
     }
 
     /** Returns the statement if it changes rows, and the changes within its queries. Inner ones come later. */
@@ -505,7 +513,12 @@ public final class RunningCommand {
 
     /** The memory that grows with the rows of the statement, besides that of the transaction. */
     public long sizeBytes() {
-        return merged == null ? 0 : merged.sizeBytes();
+        return (merged == null ? 0 : merged.sizeBytes()) + (upserted == null ? 0 : upserted.sizeBytes());
+    }
+
+    RowNumberSet upsertedRows() {
+        upserted = upserted != null ? upserted : new RowNumberSet();
+        return upserted;
     }
 
     /** Returns whether H2 can undo the writes of this statement only together. A script may set savepoints between its writes. */
@@ -621,6 +634,15 @@ public final class RunningCommand {
     /** Declares that the next statement of this thread's call only reads, and what runs it. Null if it may do more. */
     public static void setReader(QueryRunner reader) {
         onTop().reader = reader;
+    }
+
+    /** Gives the next statement of this thread's call its ON CONFLICT, or none. */
+    public static void setConflictClause(ConflictClause clause) {
+        onTop().conflictClause = clause;
+    }
+
+    ConflictClause conflictClause() {
+        return outer == null ? null : outer.conflictClause;
     }
 
     /** Lets the next statement of this thread's call switch autocommit off when it has succeeded, before H2 commits. */

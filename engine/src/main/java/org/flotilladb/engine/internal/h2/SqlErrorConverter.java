@@ -143,6 +143,17 @@ public final class SqlErrorConverter {
                 ErrorCode.FEATURE_NOT_SUPPORTED_1);
     }
 
+    /** A pool would close its connection after the SQLState 0A000. */
+    public static SQLException unsupported(String what, String alternative) {
+        return DbException.getJdbcSQLException(
+                what + " is not supported: " + alternative,
+                null,
+                "HYC00",
+                ErrorCode.FEATURE_NOT_SUPPORTED_1,
+                null,
+                null);
+    }
+
     public static SQLException mistakenJoinColumn() {
         return new SQLException(
                 "A RIGHT JOIN of a table with itself by USING or NATURAL cannot name a common column without its table:"

@@ -130,18 +130,20 @@ final class JoinGraph {
 
     private void addConditions(JoinInput input) {
         if (!input.isOuter) {
-            conditions.stream()
+            input.addAll(conditions.stream()
                     .filter(each -> (inputsOf(each) & input.bit) != 0)
-                    .forEach(input::add);
+                    .toList());
             return;
         }
+        List<Conjunct> all = new ArrayList<>();
         for (TableFilter table : tablesOf(input.filter)) {
             for (Conjunct each : Conjunct.of(planner.running, table.getJoinCondition())) {
                 isPlannable &= !preventsPlanning(each);
                 input.needs |= inputsOf(each) & ~input.bit;
-                input.add(each);
+                all.add(each);
             }
         }
+        input.addAll(all);
     }
 
     /** From {@code a = b} and {@code b = c} follows {@code a = c}, so a join can go from the first table to the third. */

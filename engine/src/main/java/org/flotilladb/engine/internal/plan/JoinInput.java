@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.SearchValues;
@@ -61,6 +62,7 @@ final class JoinInput {
     private final Preselections preselections;
     private final Map<Long, List<Priced>> preselectionsAfter = new HashMap<>();
     private double ownShare = -1;
+    private final IndexedExpressions indexed;
 
     /** Whether it is an outer join whose row changes nothing. */
     boolean isUnused;
@@ -76,9 +78,19 @@ final class JoinInput {
         this.isOuter = isOuter;
         this.estimates = new TableEstimates(planner, filter, true);
         this.preselections = new Preselections(planner, this);
+        this.indexed = new IndexedExpressions(planner.session, filter);
     }
 
-    void add(Conjunct condition) {
+    /** @param all the conditions that each row of it must meet */
+    void addAll(List<Conjunct> all) {
+        indexed.assume(all);
+        if (!isOuter) {
+            indexed.replaceSortKeys(planner.running);
+        }
+        all.forEach(this::add);
+    }
+
+    private void add(Conjunct condition) {
         long others = graph.inputsOf(condition) & ~bit;
         neighbors |= others;
         conditions.add(condition);
@@ -93,7 +105,9 @@ final class JoinInput {
     List<IndexCondition> boundsFrom(Conjunct condition) {
         return filter.getNestedJoin() != null || !planner.values.maySearchWith(condition)
                 ? List.of()
-                : H2Queries.indexConditionsOf(condition.expression(), filter).stream()
+                : Stream.concat(
+                                H2Queries.indexConditionsOf(condition.expression(), filter).stream(),
+                                indexed.boundsFrom(planner.running, condition).stream())
                         // A preselection serves a list of rows, also with a part of an index.
                         .filter(each -> !(each.isCompoundColumns() && filter.getTable() instanceof SampledTable))
                         .toList();

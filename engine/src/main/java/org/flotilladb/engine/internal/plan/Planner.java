@@ -298,9 +298,12 @@ public final class Planner {
                         repeatedCostNs(each.getNestedJoin()));
             }
         }
+        // H2 does not know which index has an expression.
+        double leastNs =
+                !isFixed && hasIndexedExpression(first) ? Math.min(minCostNs, MIN_REPEATED_COST_NS) : minCostNs;
         // The same queries keep their plans in each kind of database.
         double thresholdNs =
-                StepCosts.areLowered() && !isFixed ? 0 : minCostNs * (isRemote ? StepCosts.REMOTE_FACTOR : 1);
+                StepCosts.areLowered() && !isFixed ? 0 : leastNs * (isRemote ? StepCosts.REMOTE_FACTOR : 1);
         Estimate present = costs.ofChain(first, false);
         if (present.costNs() >= thresholdNs && where != null) {
             CommandTree.replace(where, part -> true, this::folded);
@@ -323,6 +326,11 @@ public final class Planner {
         return keepsPlan ? present : choice.choose();
     }
 
+    private static boolean hasIndexedExpression(@Nullable TableFilter first) {
+        return first != null
+                && (!IndexedExpressions.hiddenOf(first).isEmpty() || hasIndexedExpression(first.getJoin()));
+    }
+
     /** H2 computes {@code DATE '2025-01-01' + INTERVAL '1' YEAR} for each row, and no program can compare with it. */
     private Expression folded(Expression part) {
         boolean isConstant = part instanceof IntervalOperation
@@ -342,6 +350,7 @@ public final class Planner {
                 || !(first.getTable() instanceof SampledTable)
                 || isOrdered
                 || !isPlain
+                || hasIndexedExpression(first)
                 || StepCosts.areLowered()) {
             return false;
         }

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
+import java.util.List;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.DdlGate;
@@ -49,7 +50,7 @@ final class DdlRoute {
 
     private final MirrorConnection connection;
     private final FlotillaDatabase database;
-    private final String sql;
+    private String sql;
     private final DdlStatement statement;
 
     /** Null until the statement meets or becomes a job. */
@@ -64,6 +65,27 @@ final class DdlRoute {
 
     DdlStatement statement() {
         return statement;
+    }
+
+    /** The translation of a statement may differ on a newer mirror. */
+    void setText(String text) {
+        sql = text;
+    }
+
+    /** Runs the statements that stand for one of the user as one job. */
+    static void runSteps(MirrorConnection connection, String written, List<String> steps) throws SQLException {
+        if (connection.isTransactionOpen()) {
+            connection.rollback();
+        }
+        SessionLocal h2 = connection.session();
+        try {
+            new OnlineChanges(connection.mirror().owner(), Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS))
+                    .runSteps(written, steps, h2);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
     }
 
     /**

@@ -47,6 +47,8 @@ public final class ErrorAdvice {
     private static final Pattern ESCAPED_TEXT = Pattern.compile("U&(['\"])(.*?)\\1");
     private static final Pattern ESCAPED_CHARACTER = Pattern.compile("\\\\+(?:\\+([0-9a-fA-F]{6})|([0-9a-fA-F]{4}))");
 
+    private static final Pattern HIDDEN_COLUMN = Pattern.compile("FLOTILLA\\$.{1,200}?\\$\\d++(\\$IF|\\$WHERE)?");
+
     private ErrorAdvice() {}
 
     /** Returns an error with a better message, or the error itself. */
@@ -55,7 +57,9 @@ public final class ErrorAdvice {
             return e;
         }
         String message = h2.getOriginalMessage();
-        String better = readable(message);
+        String better = HIDDEN_COLUMN
+                .matcher(readable(message))
+                .replaceAll(name -> name.group().endsWith("WHERE") ? "(condition)" : "(expression)");
         switch (e.getErrorCode()) {
             case ErrorCode.SYNTAX_ERROR_1, ErrorCode.SYNTAX_ERROR_2 ->
                 better = shortened(better) + syntax(better, h2.getSQL(), session);
@@ -68,6 +72,7 @@ public final class ErrorAdvice {
             }
             case ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1 -> better += suggestion(parameter(better), tables(session));
             case ErrorCode.COLUMN_NOT_FOUND_1 -> better += column(parameter(better), h2.getSQL(), session);
+
             case ErrorCode.CHECK_CONSTRAINT_VIOLATED_1 -> better = withCondition(better, session);
             default -> {
                 // Nothing to add.

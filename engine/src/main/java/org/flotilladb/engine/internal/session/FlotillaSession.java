@@ -19,6 +19,7 @@ import org.flotilladb.engine.MovableSession.KeptState;
 import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.TranslatedText;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.SlowStatementLog;
@@ -39,6 +40,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.QueryOptions;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.internal.translation.Translation;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
@@ -195,7 +197,7 @@ public final class FlotillaSession implements MovableSession {
         if (prepared == null) {
             prepared = prepare(sql, work);
             if (connection.statements().find(sql) == known) {
-                known.plan().keepCached(h2Session(), sql);
+                known.plan().keepCached(h2Session(), known.textOf(sql));
             }
         }
         state().rest(lazyResults);
@@ -235,7 +237,9 @@ public final class FlotillaSession implements MovableSession {
             }
             failure = e;
             awaitJobAfter(e);
-            throw ContentionAdvice.with(ErrorAdvice.with(SizeAdvice.with(e, statement), h2Session()), h2Session());
+            SQLException shown =
+                    loop.translation() == null ? e : loop.translation().withText(e, sql);
+            throw ContentionAdvice.with(ErrorAdvice.with(SizeAdvice.with(shown, statement), h2Session()), h2Session());
         } catch (KeySpaceException e) {
             failure = SqlErrorConverter.convert(e).getSQLException();
             throw failure;
@@ -317,6 +321,16 @@ public final class FlotillaSession implements MovableSession {
                 ? items
                 : h2 -> state().batchReads().run(() -> items.run(h2));
         return new BatchExecutor(this, runner).run(sql, count, withReads);
+    }
+
+    @Override
+    public TranslatedText translation(String sql) throws SQLException {
+        Translation translation = connection.statements().translationOf(sql);
+        if (translation != null && translation.refusal() != null) {
+            throw translation.refusal();
+        }
+
+        return translation;
     }
 
     @Override

@@ -2,7 +2,9 @@ package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.flotilladb.engine.SqlCounters.StatementKind;
 import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.StatementShapes;
@@ -12,13 +14,18 @@ import org.flotilladb.engine.internal.h2.ConstantMatches;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.KeptPlan;
 import org.flotilladb.engine.internal.h2.MergeColumns;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.internal.translation.Translation;
+import org.flotilladb.engine.internal.translation.Translator;
+import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
+import org.h2.message.DbException;
 
 /** The descriptions of the last statements on one connection of H2. Used by the thread of the session. */
 final class KnownStatements {
@@ -27,7 +34,7 @@ final class KnownStatements {
     private static final int MAX_CHARS = 8192;
 
     private static final Known NO_TEXT =
-            new Known(StatementDescription.NONE, false, null, null, null, null, null, null, ConstantMatches.NONE);
+            new Known(StatementDescription.NONE, false, null, null, null, null, null, null, ConstantMatches.NONE, null);
 
     /**
      * @param isRestricted whether the text uses a feature that the cluster allows now, but may forbid later
@@ -37,6 +44,7 @@ final class KnownStatements {
      * @param shortcuts null if the statement has none
      * @param usage null for an operation without a text
      * @param plan the same
+     * @param translation null if H2 runs the text as it is
      */
     record Known(
             StatementDescription description,
@@ -47,7 +55,13 @@ final class KnownStatements {
             WriteShortcuts shortcuts,
             StatementUsage usage,
             KeptPlan plan,
-            ConstantMatches matches) {}
+            ConstantMatches matches,
+            Translation translation) {
+        /** The text that H2 gets. */
+        String textOf(String sql) {
+            return translation == null ? sql : translation.sql();
+        }
+    }
 
     private final JdbcConnection h2;
     private final FeatureGuard guard;
@@ -56,6 +70,11 @@ final class KnownStatements {
     private final Map<String, Known> recent = new LinkedHashMap<>(16, 0.75f, true);
     private String lastSql;
     private Known last;
+    /** The last text that was found or described, and its translation. Both outlast a change of the catalog. */
+    private String runningSql;
+
+    private Translation running;
+
     /** H2 raises these numbers when a text may mean something else. */
     private long catalogId;
 
@@ -85,7 +104,18 @@ final class KnownStatements {
             last = sql.length() > MAX_CHARS ? null : recent.get(sql);
             lastSql = sql;
         }
-        return last;
+        return last == null ? null : runs(sql, last);
+    }
+
+    private Known runs(String sql, Known known) {
+        runningSql = sql;
+        running = known.translation;
+        return known;
+    }
+
+    /** Returns that of the text which runs now, or null. */
+    Translation translationOf(String sql) {
+        return running != null && runningSql.equals(sql) ? running : null;
     }
 
     /** The caller has passed the gate of the mirror. The guard sees the text in the mode in which this mirror parses it. */
@@ -95,7 +125,9 @@ final class KnownStatements {
             try (FunctionPath path =
                     known.description.has(Trait.CALLS_ADMIN_FUNCTION) ? new FunctionPath(session) : null) {
                 MergeColumns.substitute(
-                        session, h2.nativeSQL(sql), known.description.parts().getFirst());
+                        session,
+                        h2.nativeSQL(known.textOf(sql)),
+                        known.description.parts().getFirst());
             }
         }
         return known;
@@ -108,7 +140,23 @@ final class KnownStatements {
             return found;
         }
         ConstantMatches matches = ConstantMatches.rehearse(h2, sql);
-        StatementDescription description = StatementAnalyzer.describe(h2, sql);
+        StatementDescription description = asWritten(sql);
+        boolean isRejected = description.kind() == StatementDescription.Kind.INVALID;
+        Translation translation = translate(sql, description);
+        if (translation != null && translation.hasText()) {
+            matches = ConstantMatches.rehearse(h2, translation.sql());
+            description = StatementAnalyzer.describe(h2, translation.sql(), translation.clause());
+        } else if (translation != null) {
+            description = StatementAnalyzer.unparsed(session, sql);
+        } else if (isRejected
+                && Translator.statements(session, sql) instanceof List<String> parts
+                && !parts.isEmpty()) {
+            description =
+                    new StatementDescription(StatementDescription.Kind.PARTS, Set.of(), List.of(), null, null, parts);
+        }
+        if (description.kind() == StatementDescription.Kind.PARTS) {
+            translation = Translator.ofScript(session, description.parts().getFirst(), isRejected);
+        }
         boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
         Known known = new Known(
                 description,
@@ -119,7 +167,8 @@ final class KnownStatements {
                 WriteShortcuts.of(description),
                 usage(sql, description),
                 new KeptPlan(),
-                matches);
+                matches,
+                translation);
         // The analyzer may have run a function, which has changed the session.
         sessionId = session.getModificationId();
         lastSql = sql;
@@ -130,7 +179,36 @@ final class KnownStatements {
                 recent.remove(recent.keySet().iterator().next());
             }
         }
-        return known;
+        return runs(sql, known);
+    }
+
+    /** H2's parser fails with an internal error for some forms that the translator refuses. */
+    private StatementDescription asWritten(String sql) {
+        try {
+            return StatementAnalyzer.describe(h2, sql);
+        } catch (DbException e) {
+            if (e.getErrorCode() != ErrorCode.GENERAL_ERROR_1
+                    || !(Translator.ofRejected(session, sql) instanceof Translation found)
+                    || found.refusal() == null) {
+                throw e;
+            }
+            return StatementAnalyzer.unparsed(session, sql);
+        }
+    }
+
+    /** A dry run gets texts that are translated already. */
+    private Translation translate(String sql, StatementDescription asWritten) {
+        if (asWritten.kind() == StatementDescription.Kind.INVALID) {
+            Translation found = Translator.ofRejected(session, sql);
+            return found != null
+                            && found.storesOwnFunction()
+                            && CatalogMirror.of(session).keySpace().isUpgrading()
+                    ? Translation.afterUpgrade()
+                    : found;
+        }
+        return asWritten.ddl() == null || CatalogMirror.of(session).isDryRun()
+                ? null
+                : Translator.ofDefinition(session, sql);
     }
 
     /** Returns the matches of the text that runs now. */

@@ -8,10 +8,12 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.flotilladb.engine.ArrayText;
 import org.flotilladb.engine.JsonbCasts;
 import org.flotilladb.engine.LiteralRows;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.TranslatedText;
 import org.flotilladb.engine.internal.h2.LegacyScript;
 import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.h2.engine.SessionLocal;
@@ -32,7 +34,7 @@ final class ScriptExecutor {
     /** Runs the parts of a text. The result is that of the first statement. */
     <T> T runParts(List<String> parts, SqlWork<T> work) throws SQLException {
         String first = parts.get(0);
-        T result = session.execute(first, h2 -> work.run(ReplacedText.by(first, h2)));
+        T result = session.execute(first, h2 -> work.run(ReplacedText.by(textOf(first), h2)));
         for (String part : parts.subList(1, parts.size())) {
             run(part, true);
         }
@@ -61,7 +63,7 @@ final class ScriptExecutor {
     private int runEach(ScriptFile file) throws SQLException {
         int count = 0;
         for (String statement = file.next(); statement != null; statement = file.next()) {
-            run(LiteralRows.forH2(JsonbCasts.forH2(statement)), false);
+            run(LiteralRows.forH2(JsonbCasts.forH2(ArrayText.forH2(statement))), false);
             count++;
         }
         return count;
@@ -100,8 +102,12 @@ final class ScriptExecutor {
             h2Session().checkCanceled();
             try (Statement statement = h2.createStatement()) {
                 statement.setEscapeProcessing(hasEscapes);
-                return statement.execute(sql);
+                return statement.execute(textOf(sql));
             }
         });
+    }
+
+    private String textOf(String sql) throws SQLException {
+        return session.translation(sql) instanceof TranslatedText translated ? translated.sql() : sql;
     }
 }

@@ -22,6 +22,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.internal.translation.Translation;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
@@ -53,6 +54,10 @@ final class StatementLoop<T> {
 
     private StatementDescription description;
     private StatementUsage usage;
+    /** Null if H2 runs the text as it is. */
+    private Translation translation;
+    /** Whether the translation has steps, and is that of the newest catalog. */
+    private boolean needsJob;
     /** Null unless the statement may change the catalog. */
     private DdlRoute route;
 
@@ -85,6 +90,10 @@ final class StatementLoop<T> {
         return description;
     }
 
+    Translation translation() {
+        return translation;
+    }
+
     /** Null for an operation without a text. Valid after {@link #describe}. */
     StatementUsage usage() {
         return usage;
@@ -98,6 +107,7 @@ final class StatementLoop<T> {
         if (known != null && !known.isRestricted()) {
             description = known.description();
             usage = known.usage();
+            translation = known.translation();
             return description;
         }
         DdlGate.Pass pass = enterGate();
@@ -113,7 +123,7 @@ final class StatementLoop<T> {
 
     /** Prepares a known text on the present mirror, without a check of the catalog. Returns null if the statement must {@link #run} for this. */
     T prepareInPlace(Known known) throws SQLException {
-        if (!known.plan().keepCached(h2(), sql)) {
+        if (!known.plan().keepCached(h2(), known.textOf(sql))) {
             return null;
         }
         // New statistics may still end the plan. H2 then parses the text, which can begin a transaction.
@@ -138,6 +148,7 @@ final class StatementLoop<T> {
     private Known described() throws SQLException {
         Known known = connection.statements().get(sql);
         description = known.description();
+        translation = known.translation();
         if (usage != null && usage != known.usage() && !onlyPrepares) {
             // An outdated mirror may have taken the text for invalid.
             connection.activity().statementIs(known.usage());
@@ -223,16 +234,21 @@ final class StatementLoop<T> {
             checkRights();
         }
         while (true) {
-            if (description.has(Trait.PREPARES_COMMIT)) {
-                throw SqlErrorConverter.twoPhaseCommit();
+            if (description.refusal() instanceof SQLException refusal) {
+                throw refusal;
             }
-            if (description.has(Trait.MISTAKES_JOIN_COLUMN)) {
-                throw SqlErrorConverter.mistakenJoinColumn();
+            if (hasSteps() && keepsMirror) {
+                // As before all DDL. The transaction may keep the session on an outdated mirror.
+                connection.commit();
+                keepsMirror = false;
             }
             if (needsRoute()) {
-                route = new DdlRoute(connection, sql, description);
+                route = new DdlRoute(connection, text(), description);
             }
-            if (route != null && route.runsAsJob()) {
+            if (needsJob) {
+                DdlRoute.runSteps(connection, sql, translation.steps());
+            }
+            if (needsJob || (route != null && route.runsAsJob())) {
                 return work.run(ReplacedText.done(0, connection.h2()));
             }
             Attempt attempt = new Attempt(h2().getAutoCommit(), state());
@@ -319,7 +335,10 @@ final class StatementLoop<T> {
         if (attempt.early != null && known.values() != attempt.early) {
             attempt.early.giveBack();
         }
-        return needsRoute() ? Outcome.of(Next.CONTINUE, null) : Outcome.of(runAtTimestamp(known, attempt, refusal));
+        needsJob = hasSteps();
+        return needsRoute() || needsJob
+                ? Outcome.of(Next.CONTINUE, null)
+                : Outcome.of(runAtTimestamp(known, attempt, refusal));
     }
 
     private void end(Attempt attempt) {
@@ -339,6 +358,14 @@ final class StatementLoop<T> {
         }
     }
 
+    private String text() {
+        return translation == null ? sql : translation.sql();
+    }
+
+    private boolean hasSteps() {
+        return translation != null && !translation.steps().isEmpty() && !onlyPrepares;
+    }
+
     private boolean locksFirst() {
         return contended != null && contended.areWorthLocking();
     }
@@ -356,6 +383,7 @@ final class StatementLoop<T> {
         }
         if (route != null) {
             route.statement().isDescribedBy(description);
+            route.setText(text());
         }
         if (description.has(Trait.EXPLAINS_EXECUTION)) {
             ReadExplanations.begin(refusal);
@@ -375,7 +403,7 @@ final class StatementLoop<T> {
                         && description.writesOnlyFromItsRows()
                         && TransactionModes.readsCommitted(h2());
         runner.setTransactional(locksAsItReads);
-        T result = runner.run(sql, known, work, attempt.single && failures == 0);
+        T result = runner.run(text(), known, work, attempt.single && failures == 0);
         attempt.state.confirm();
         try {
             attempt.state.statementEnds(h2(), true);

@@ -191,9 +191,12 @@ final class StatementRunner {
                 CreateTableRights rights = rights(sql, statement);
                 FunctionPath path = functionPath(statement)) {
             RunningCommand.setReader(known.results());
+            RunningCommand.setConflictClause(
+                    known.translation() == null ? null : known.translation().clause());
             return withLocks(statement, work);
         } finally {
             RunningCommand.setReader(null);
+            RunningCommand.setConflictClause(null);
             if (known.values() != null && !statement.has(Trait.SHOWS_SEQUENCES)) {
                 known.values().learnFrom(taken);
             }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.ConflictClause;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Statements;
@@ -68,6 +69,7 @@ public final class StatementAnalyzer {
     private final StatementParts parts;
     private @Nullable StatementText text;
     private @Nullable DdlKind ddl;
+    private @Nullable ConflictClause clause;
 
     private StatementAnalyzer(SessionLocal session, String sql) {
         this.session = session;
@@ -81,7 +83,13 @@ public final class StatementAnalyzer {
      * @throws DbException if the statement is cancelled. Other errors occur again when it is executed
      */
     public static StatementDescription describe(JdbcConnection h2, String sql) {
+        return describe(h2, sql, null);
+    }
+
+    /** @param clause what the engine adds to the INSERT of the text */
+    public static StatementDescription describe(JdbcConnection h2, String sql, @Nullable ConflictClause clause) {
         StatementAnalyzer analyzer = new StatementAnalyzer((SessionLocal) h2.getSession(), sql);
+        analyzer.clause = clause;
         try {
             return analyzer.describe(h2);
         } catch (SQLException | DbException e) {
@@ -190,6 +198,9 @@ public final class StatementAnalyzer {
             case DefineCommand definition when written == definition -> definition(definition);
             default -> other(statement);
         }
+        if (clause != null) {
+            clause.statements().forEach(parts::add);
+        }
         return result(kind, List.of());
     }
 
@@ -224,6 +235,7 @@ public final class StatementAnalyzer {
                         && !traits.contains(Trait.LOCKS_ROWS)
                         && !traits.contains(Trait.WRITES_IN_QUERY));
         if (change instanceof Insert
+                && clause == null
                 && !H2Statements.ignoresDuplicates(change)
                 && H2Statements.duplicateKeyUpdates(change) == null) {
             set(Trait.ONLY_INSERTS, !traits.contains(Trait.WRITES_IN_QUERY));

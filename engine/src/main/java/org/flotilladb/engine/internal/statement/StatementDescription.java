@@ -1,8 +1,10 @@
 package org.flotilladb.engine.internal.statement;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.h2.table.Table;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +87,15 @@ public record StatementDescription(
         WRITES_BY_KEY,
         /** H2 would take a column of its RIGHT JOIN from the wrong side, so Flotilla rejects it. */
         MISTAKES_JOIN_COLUMN,
+        /** It compares or sorts what a JSON function returns, which H2 would do by its bytes. So Flotilla rejects it. */
+        COMPARES_JSON,
+
+        /** It applies {@code ||} to two documents, whose texts H2 would join. So Flotilla rejects it. */
+        JOINS_JSON,
+        /** In PostgreSQL's mode, it has the text of a document or an array without a cast. So Flotilla rejects it. */
+        MISREADS_TEXT,
+        /** Its NATURAL JOIN would also compare the hidden columns of indexes, so Flotilla rejects it. */
+        JOINS_HIDDEN_COLUMN,
         /** It begins a two-phase commit, which Flotilla rejects. */
         PREPARES_COMMIT,
         /** One COMMIT, ROLLBACK or other statement that only controls the transaction. */
@@ -109,6 +120,30 @@ public record StatementDescription(
 
     public boolean has(Trait trait) {
         return traits.contains(trait);
+    }
+
+    /** Returns why Flotilla rejects the statement, or null. */
+    public @Nullable SQLException refusal() {
+        if (has(Trait.PREPARES_COMMIT)) {
+            return SqlErrorConverter.twoPhaseCommit();
+        } else if (has(Trait.MISTAKES_JOIN_COLUMN)) {
+            return SqlErrorConverter.mistakenJoinColumn();
+        } else if (has(Trait.JOINS_JSON)) {
+            return SqlErrorConverter.unsupported(
+                    "The operator || for JSON", "set each member with jsonb_set, or cast both sides to a text");
+        } else if (has(Trait.MISREADS_TEXT)) {
+            return SqlErrorConverter.unsupported(
+                    "The text of a document or an array without a cast", "write '{...}'::jsonb or '{...}'::text[]");
+        } else if (has(Trait.COMPARES_JSON)) {
+            return SqlErrorConverter.unsupported(
+                    "This way to compare or sort the result of -> or JSON_QUERY",
+                    "use ->> with a cast, as in (doc->>'n')::numeric");
+        }
+        return has(Trait.JOINS_HIDDEN_COLUMN)
+                ? SqlErrorConverter.unsupported(
+                        "A NATURAL JOIN of two tables with the same index on an expression or with WHERE",
+                        "list the columns with USING")
+                : null;
     }
 
     /** Returns whether the statement may use a global temporary table. */

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.HiddenColumn;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;
@@ -64,6 +65,12 @@ final class StatementParts {
                         && column.getColumn().getName().equalsIgnoreCase("IDENTITY_BASE")) {
                     traits.add(Trait.SHOWS_SEQUENCES);
                 }
+                if (column.getTableFilter() instanceof TableFilter side
+                        && side.getCommonJoinColumns() != null
+                        && side.getCommonJoinColumns().keySet().stream()
+                                .anyMatch(each -> HiddenColumn.of(each) != null)) {
+                    traits.add(Trait.JOINS_HIDDEN_COLUMN);
+                }
                 if (isOfWrongSide(column)) {
                     traits.add(Trait.MISTAKES_JOIN_COLUMN);
                 }
@@ -97,6 +104,11 @@ final class StatementParts {
             traits.add(Trait.PASSES_CONNECTION);
         }
         generatesRows |= part instanceof TableFunction;
+        if (H2Expressions.ownFunctionName(part).endsWith("ADVISORY_XACT_LOCK")) {
+            traits.add(Trait.LOCKS_ROWS);
+        } else if (MisreadValues.of(session, part) instanceof Trait refused) {
+            traits.add(refused);
+        }
     }
 
     /**

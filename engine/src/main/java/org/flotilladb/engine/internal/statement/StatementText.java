@@ -73,7 +73,7 @@ public final class StatementText {
     }
 
     /** Cuts the text before and after each DDL statement. */
-    List<String> parts() {
+    public List<String> parts() {
         return cutAround(StatementText::defines);
     }
 

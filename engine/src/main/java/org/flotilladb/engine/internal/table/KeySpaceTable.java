@@ -13,7 +13,6 @@ import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.ConstraintIndexes;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
-import org.flotilladb.engine.internal.h2.DuplicateKeyUpdate;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.PlanParts;
 import org.flotilladb.engine.internal.h2.QueryStreams;
@@ -21,6 +20,7 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
+import org.flotilladb.engine.internal.h2.Upsert;
 import org.flotilladb.engine.internal.plan.Planner;
 import org.flotilladb.engine.internal.plan.SampledTable;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
@@ -228,7 +228,7 @@ public class KeySpaceTable extends TableBase
 
     @Override
     public void addRow(SessionLocal session, Row row) {
-        if (DuplicateKeyUpdate.of(session, this) instanceof DuplicateKeyUpdate clause) {
+        if (Upsert.of(session, this) instanceof Upsert clause) {
             clause.addOrUpdate(row, () -> add(session, row));
         } else {
             add(session, row);
@@ -338,7 +338,7 @@ public class KeySpaceTable extends TableBase
 
     @Override
     public void convertInsertRow(SessionLocal session, Row newRow, Boolean overridingSystem) {
-        DuplicateKeyUpdate.rowBegins(session, this);
+        Upsert.rowBegins(session, this);
         changes.afterEarlierRows(session, () -> {
             try (RowSequences.Turns turns =
                     rowSequences.turns(session, newRow, Boolean.FALSE.equals(overridingSystem))) {

@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.HashSet;
-import org.flotilladb.engine.internal.h2.DuplicateKeyUpdate;
 import org.flotilladb.engine.internal.h2.ForwardReads;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.RepeatedRun;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.Upsert;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
@@ -96,13 +96,13 @@ public final class TemporaryTable extends MVTable {
 
     @Override
     public void convertInsertRow(SessionLocal session, Row row, Boolean overridingSystem) {
-        DuplicateKeyUpdate.rowBegins(session, this);
+        Upsert.rowBegins(session, this);
         super.convertInsertRow(session, row, overridingSystem);
     }
 
     @Override
     public void addRow(SessionLocal session, Row row) {
-        if (DuplicateKeyUpdate.of(session, this) instanceof DuplicateKeyUpdate clause) {
+        if (Upsert.of(session, this) instanceof Upsert clause) {
             clause.addOrUpdate(row, () -> super.addRow(session, row));
             return;
         }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.sql.NameRules;
-import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 import org.jspecify.annotations.Nullable;
 

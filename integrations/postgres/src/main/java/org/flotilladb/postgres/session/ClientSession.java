@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.catalog.CatalogLimits;
-import org.flotilladb.postgres.sql.TokenList;
+import org.flotilladb.postgres.sql.ClientText;
 import org.flotilladb.postgres.sql.TypedSql;
 import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MemoryAccount;
@@ -130,7 +131,7 @@ public final class ClientSession implements AutoCloseable {
     }
 
     private void query(ClientMessage message) throws IOException, SQLException {
-        List<TokenList> statements = TokenList.split(message.string(), planner.rules, memory);
+        List<TokenList> statements = ClientText.split(message.string(), planner.rules, memory);
         message.end();
         objects.closeStatement("");
         objects.closePortal("");
@@ -173,7 +174,7 @@ public final class ClientSession implements AutoCloseable {
         if (name.isEmpty()) {
             objects.closeStatement(name);
         }
-        List<TokenList> statements = TokenList.split(sql, planner.rules, memory);
+        List<TokenList> statements = ClientText.split(sql, planner.rules, memory);
         if (statements.size() > 1) {
             throw new PgException("42601", "a prepared statement cannot have several commands: send them one by one");
         }

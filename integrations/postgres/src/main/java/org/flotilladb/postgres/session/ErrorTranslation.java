@@ -5,8 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.flotilladb.postgres.sql.StatementKind;
-import org.flotilladb.postgres.sql.TokenList;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 import org.h2.api.ErrorCode;
 import org.h2.jdbc.JdbcException;
@@ -68,16 +67,6 @@ public final class ErrorTranslation {
         if (e instanceof PgException
                 || !Set.of("42000", "42001", "22007", "HY004").contains(String.valueOf(e.getSQLState()))) {
             return e;
-        } else if (tokens.has("ON", "CONFLICT")) {
-            return PgException.unsupported("ON CONFLICT", "use MERGE INTO");
-        } else if (tokens.has("RETURNING")) {
-            return PgException.unsupported(
-                    "RETURNING", "use SELECT ... FROM FINAL TABLE (INSERT ...), or OLD TABLE (DELETE ...)");
-        } else if (StatementKind.of(tokens) == StatementKind.DEFINITION
-                && (tokens.has("JSONB") || tokens.has("TIMESTAMPTZ") || tokens.has("[", "]"))) {
-            return PgException.unsupported(
-                    "a column of the type jsonb, timestamptz or int[]",
-                    "write JSON, TIMESTAMP WITH TIME ZONE or INTEGER ARRAY");
         }
         for (int i = 0; i < tokens.size(); i++) {
             String string = tokens.string(i);

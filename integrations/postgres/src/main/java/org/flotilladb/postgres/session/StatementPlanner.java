@@ -8,6 +8,7 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.catalog.CatalogDatabase;
 import org.flotilladb.postgres.catalog.CatalogLimits;
 import org.flotilladb.postgres.catalog.CatalogQuery;
@@ -15,7 +16,6 @@ import org.flotilladb.postgres.sql.ColumnNames;
 import org.flotilladb.postgres.sql.DescribedSql;
 import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.sql.StatementKind;
-import org.flotilladb.postgres.sql.TokenList;
 import org.flotilladb.postgres.sql.TypedSql;
 import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.wire.MemoryAccount;
@@ -240,7 +240,7 @@ final class StatementPlanner implements AutoCloseable {
 
             @Override
             public String tag(long sentRows) {
-                return "SELECT " + sentRows;
+                return (hasCount ? tag : "SELECT") + " " + sentRows;
             }
 
             @Override

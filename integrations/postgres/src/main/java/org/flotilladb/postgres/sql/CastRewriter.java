@@ -6,7 +6,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
+import org.flotilladb.engine.Rewrite;
+import org.flotilladb.engine.SqlGrammar;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
+import org.flotilladb.engine.TypeNames;
 import org.flotilladb.postgres.value.PgType;
 import org.flotilladb.postgres.value.TextFormat;
 import org.flotilladb.postgres.value.WireType;
@@ -22,11 +27,7 @@ public final class CastRewriter {
             Map.of("VERSION", "version", "CURRENT_SCHEMA", "current_schema", "CURRENT_DATABASE", "current_database");
 
     /** These names have no meaning in H2, or lose the fraction. */
-    private static final Set<String> REPLACED =
-            Set.of("TIMESTAMPTZ", "TIMETZ", "JSONB", "NUMERIC", "DECIMAL", "INTERVAL");
-
-    private static final Set<String> LATER_WORDS = Set.of("PRECISION", "VARYING", "LARGE", "OBJECT", "ARRAY", "(", "[");
-    private static final Set<String> INTERVAL_WORDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "TO");
+    private static final Set<String> REPLACED = Set.of("NUMERIC", "DECIMAL", "INTERVAL");
 
     private static final Set<String> TYPED_BY = Set.of("::", "FORMAT");
 
@@ -36,7 +37,9 @@ public final class CastRewriter {
     private CastRewriter() {}
 
     /** @param hasParameters false for a definition, which keeps its text */
-    public static TokenList rewrite(TokenList in, boolean hasParameters) throws PgException {
+    public static TokenList rewrite(TokenList written, boolean hasParameters) throws PgException {
+        // The engine translates the types of a definition together with their defaults.
+        TokenList in = hasParameters ? TypeNames.rewrite(withoutCatalog(written)) : written;
         List<SqlToken> out = new ArrayList<>();
         for (int i = 0; i < in.size(); ) {
             int name = in.is(i, "pg_catalog", ".") ? i + 2 : i;
@@ -45,7 +48,7 @@ public final class CastRewriter {
             if (setting != null) {
                 out.add(TokenList.added(SqlToken.Kind.PARAMETER, SETTING + setting));
                 i = in.next(name + 1);
-            } else if (string != null && in.is(i + 1, "::", "bytea") && typeEnd(in, i + 2) == i + 3) {
+            } else if (string != null && in.is(i + 1, "::", "bytea") && SqlGrammar.typeEnd(in, i + 2) == i + 3) {
                 out.add(binary(string));
                 i += 3;
             } else if (string != null
@@ -53,13 +56,21 @@ public final class CastRewriter {
                     && ValueSlots.looksStructured(string)
                     && !in.isIn(i + 1, TYPED_BY)) {
                 out.addAll(defaultValue(in, i++, string));
-            } else if (in.at(name).kind() == SqlToken.Kind.WORD && isAfterCast(in, i)) {
+            } else if (in.at(name).kind() == SqlToken.Kind.WORD && SqlGrammar.isTypeOfCast(in, i)) {
                 i = addType(in, name, out);
             } else {
                 out.add(in.at(i++));
             }
         }
         return new TokenList(out);
+    }
+
+    private static TokenList withoutCatalog(TokenList in) {
+        Rewrite out = new Rewrite(in);
+        IntStream.range(0, in.size())
+                .filter(i -> in.is(i, "pg_catalog", ".") && SqlGrammar.isTypeOfCast(in, i))
+                .forEach(i -> out.replace(i, i + 2));
+        return out.result();
     }
 
     private static SqlToken binary(String string) throws PgException {
@@ -72,6 +83,9 @@ public final class CastRewriter {
         for (int at = index - 2;
                 at >= 0 && !in.isIn(at, Set.of(",", "(", "SET", "ARRAY"));
                 at = (in.is(at, ")") ? in.opener(at) : at) - 1) {
+            if (in.is(at, "]")) {
+                return List.of(in.at(index));
+            }
             PgType type = WireType.named(List.of(in.at(at))).element();
             if (type.isJson()) {
                 return List.of(in.at(index), TokenList.added(SqlToken.Kind.SYMBOL, "FORMAT JSON"));
@@ -91,14 +105,9 @@ public final class CastRewriter {
         return in.is(name + 1, "(", ")") ? FUNCTIONS.get(in.at(name).upper()) : null;
     }
 
-    private static boolean isAfterCast(TokenList in, int index) {
-        return in.is(index - 1, "::") || (in.is(index - 1, "AS") && in.is(in.opener(index - 1) - 1, "CAST"));
-    }
-
     private static int addType(TokenList in, int start, List<SqlToken> out) {
-        int end = typeEnd(in, start);
-        boolean isArray = in.is(end - 2, "[", "]");
-        int scalarEnd = isArray ? end - 2 : end;
+        int end = SqlGrammar.typeEnd(in, start);
+        int scalarEnd = end > start + 1 && in.is(end - 1, "ARRAY") ? end - 1 : end;
         WireType scalar = WireType.named(in.range(start, scalarEnd));
         SqlToken operand = SqlToken.at(out, out.size() - 2);
         if (scalar.element().isJson()
@@ -112,23 +121,7 @@ public final class CastRewriter {
         } else {
             out.addAll(in.range(start, scalarEnd));
         }
-        if (isArray) {
-            out.addAll(TokenList.added("ARRAY"));
-        }
+        out.addAll(in.range(scalarEnd, end));
         return end;
-    }
-
-    /** The index after the name of a type that begins at this index. */
-    static int typeEnd(TokenList in, int start) {
-        int end = Math.min(start + 1, in.size());
-        while (true) {
-            if (in.is(end, "WITH", "TIME", "ZONE") || in.is(end, "WITHOUT", "TIME", "ZONE")) {
-                end += 3;
-            } else if (in.isIn(end, LATER_WORDS) || (in.is(start, "INTERVAL") && in.isIn(end, INTERVAL_WORDS))) {
-                end = in.next(end);
-            } else {
-                return end;
-            }
-        }
     }
 }

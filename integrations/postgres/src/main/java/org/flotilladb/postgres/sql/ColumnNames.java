@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 
 /** Names the columns of a result as PostgreSQL would. H2 has them in upper case, and names an expression by its text. */
 public final class ColumnNames {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 import org.h2.api.ErrorCode;
 import org.jspecify.annotations.Nullable;

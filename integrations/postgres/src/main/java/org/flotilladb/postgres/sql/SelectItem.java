@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.h2.util.ParserUtil;
 
 /**

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.PgException;
 
@@ -109,7 +110,7 @@ public final class SelectRewriter {
                 // Nested repetitions grow exponentially.
                 memory.borrow(
                         isRepeated
-                                ? TokenList.TOKEN_BYTES + 2L * in.at(i).text().length()
+                                ? ClientText.TOKEN_BYTES + 2L * in.at(i).text().length()
                                 : 0);
                 out.add(names.getOrDefault(i, in.at(i)));
             }

@@ -2,6 +2,7 @@ package org.flotilladb.postgres.sql;
 
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.TokenList;
 
 /** What the first words of a statement say about it. */
 public enum StatementKind {
@@ -21,10 +22,15 @@ public enum StatementKind {
             "TABLE", "INDEX", "VIEW", "SCHEMA", "SEQUENCE", "DOMAIN", "ROLE", "USER", "CONSTANT", "SYNONYM", "TRIGGER");
 
     public static StatementKind of(TokenList tokens) {
-        if (tokens.isIn(0, QUERIES)) {
+        if (tokens.isIn(verb(tokens), QUERIES)) {
             return QUERY;
         }
-        return tokens.isIn(0, CHANGES) ? CHANGE : tokens.is(0, "CALL") ? CALL : DEFINITION;
+        return tokens.isIn(verb(tokens), CHANGES) ? CHANGE : tokens.is(0, "CALL") ? CALL : DEFINITION;
+    }
+
+    private static int verb(TokenList tokens) {
+        int insert = tokens.is(0, "WITH") ? tokens.find(0, Set.of("INSERT")) : 0;
+        return tokens.is(insert, "INSERT", "INTO") ? insert : 0;
     }
 
     /** Whether the statement is or contains an INSERT, UPDATE, DELETE or MERGE. */
@@ -52,7 +58,7 @@ public enum StatementKind {
 
     /** The words with which PostgreSQL reports the end of the statement, without the count. */
     public static String tag(TokenList tokens) {
-        String verb = tokens.at(0).upper();
+        String verb = tokens.at(verb(tokens)).upper();
         return switch (verb) {
             case "INSERT", "REPLACE" -> "INSERT 0";
             case "TRUNCATE" -> "TRUNCATE TABLE";

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.value.BinaryFormat;
 import org.flotilladb.postgres.value.PgType;
 import org.flotilladb.postgres.value.TextFormat;

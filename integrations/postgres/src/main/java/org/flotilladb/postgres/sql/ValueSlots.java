@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.SqlGrammar;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.value.PgType;
 import org.flotilladb.postgres.value.TimeText;
 import org.flotilladb.postgres.value.WireType;
@@ -31,10 +33,11 @@ final class ValueSlots {
     static final int MAX_SLOTS = 65_535;
 
     private static final Set<String> COMPARISONS = Set.of("=", "<", ">", "<=", ">=", "<>", "!=");
-    private static final Set<String> OPERATORS = Set.of("+", "-", "*", "/", "%", "||", "::", "[", ".", "AT", "FORMAT");
+    private static final Set<String> OPERATORS =
+            Set.of("+", "-", "*", "/", "%", "||", "::", "[", ".", "AT", "FORMAT", "->", "->>");
     private static final Set<String> QUANTIFIERS = Set.of("ANY", "ALL", "SOME");
     private static final Set<String> BEFORE_COUNT = Set.of("LIMIT", "OFFSET", "FIRST", "NEXT", "TOP");
-    private static final Set<String> BEFORE_PATTERN = Set.of("LIKE", "ILIKE", "REGEXP", "ESCAPE", "~");
+    private static final Set<String> BEFORE_PATTERN = Set.of("LIKE", "ILIKE", "REGEXP", "ESCAPE", "~", "@>", "<@");
     private static final Pattern JSON_OR_ARRAY =
             Pattern.compile("(?s)\\s*+([{\\[\"].*|(-?\\d[\\d.eE+-]*+|true|false|null)\\s*)");
 
@@ -130,12 +133,16 @@ final class ValueSlots {
     private @Nullable WireType shownType(int slot) {
         if (tokens.is(slot + 1, "::") || (tokens.is(slot - 2, "CAST", "(") && tokens.is(slot + 1, "AS"))) {
             int start = Math.min(slot + 2, tokens.size());
-            return WireType.named(tokens.range(start, CastRewriter.typeEnd(tokens, start)));
+            return WireType.named(tokens.range(start, SqlGrammar.typeEnd(tokens, start)));
         }
         if (tokens.isIn(slot - 1, BEFORE_COUNT)) {
             return WireType.of(PgType.INT8);
         }
-        return tokens.isIn(slot - 1, BEFORE_PATTERN) || tokens.is(slot + 1, "FORMAT", "JSON") ? WireType.TEXT : null;
+        return tokens.isIn(slot - 1, BEFORE_PATTERN)
+                        || tokens.is(slot + 1, "FORMAT", "JSON")
+                        || tokens.is(tokens.opener(slot) - 1, "JSONB_SET")
+                ? WireType.TEXT
+                : null;
     }
 
     private boolean isBesideColumn(int slot) {
@@ -166,8 +173,11 @@ final class ValueSlots {
 
     /** Asks the database for the types of the slots beside columns. */
     void infer(Connection connection) throws SQLException {
-        inferBesideColumns(connection, 0, tokens.size());
-        // H2 infers no types within FINAL TABLE (...).
+        inferBesideColumns(
+                connection,
+                0,
+                StatementKind.of(tokens) == StatementKind.CHANGE ? SqlGrammar.returning(tokens) : tokens.size());
+        // H2 infers no types within FINAL TABLE (...), or before RETURNING.
         for (int opener : StatementKind.deltaTables(tokens)) {
             inferBesideColumns(connection, opener + 1, tokens.next(opener) - 1);
         }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import org.flotilladb.engine.ArrayText;
 import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.PgException;
@@ -169,7 +170,7 @@ public final class BinaryFormat {
             throw new PgException("42804", "the elements of an array are not of the type " + type.element().sqlName);
         }
         if (count < 0 || count > ArrayText.MAX_ELEMENTS) {
-            throw ArrayText.tooLong();
+            throw new PgException("54000", ArrayText.TOO_LONG);
         }
         List<@Nullable Object> values = new ArrayList<>();
         while (values.size() < count) {

@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.sql.SQLException;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.ArrayText;
 import org.flotilladb.postgres.wire.PgException;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +93,7 @@ public final class TextFormat {
             return scalar(type.element(), text, zone);
         }
         List<@Nullable Object> values = new ArrayList<>();
-        for (String element : ArrayText.parse(text)) {
+        for (String element : elementsOf(text)) {
             values.add(element == null ? null : scalar(type.element(), element, zone));
         }
         return values.toArray();
@@ -203,6 +205,14 @@ public final class TextFormat {
     static void require(boolean isValid) {
         if (!isValid) {
             throw new IllegalArgumentException();
+        }
+    }
+
+    private static List<@Nullable String> elementsOf(String text) throws PgException {
+        try {
+            return ArrayText.parse(text);
+        } catch (SQLException e) {
+            throw new PgException(e.getSQLState(), String.valueOf(e.getMessage()));
         }
     }
 }

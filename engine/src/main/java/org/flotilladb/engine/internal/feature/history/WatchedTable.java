@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.codec.RowLayout;
+import org.flotilladb.engine.internal.h2.HiddenColumn;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.constraint.Constraint;
 import org.h2.constraint.ConstraintUnique;
@@ -66,7 +67,10 @@ record WatchedTable(
     }
 
     String rowJson(Row row) {
-        return RowJson.of(columns, row::getValue);
+        int[] shown = IntStream.range(0, columns.size())
+                .filter(i -> !HiddenColumn.isName(columns.get(i)))
+                .toArray();
+        return RowJson.of(Arrays.stream(shown).mapToObj(columns::get).toList(), i -> row.getValue(shown[i]));
     }
 
     String keyJson(Row row) {

@@ -1,22 +1,26 @@
-package org.flotilladb.postgres.value;
+package org.flotilladb.engine;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
-import org.flotilladb.postgres.wire.PgException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The text of an array with one dimension, such as <code>{1,NULL,"a b"}</code>. */
-final class ArrayText {
+public final class ArrayText {
     /** The limit of H2. */
-    static final int MAX_ELEMENTS = 65_536;
+    public static final int MAX_ELEMENTS = 65_536;
+
+    public static final String TOO_LONG = "an array has more than " + MAX_ELEMENTS + " elements: split it";
 
     private static final Pattern PLAIN = Pattern.compile("(?i)(?!null$)[^\\s{},\"\\\\]+");
 
     private ArrayText() {}
 
-    static String format(List<@Nullable String> elements) {
+    public static String format(List<@Nullable String> elements) {
         StringJoiner text = new StringJoiner(",", "{", "}");
         for (String element : elements) {
             if (element == null || PLAIN.matcher(element).matches()) {
@@ -28,7 +32,34 @@ final class ArrayText {
         return text.toString();
     }
 
-    static List<@Nullable String> parse(String given) throws PgException {
+    /** Returns the same array in H2's syntax. H2 would make one element of the whole text. */
+    public static String toSql(String text) throws SQLException {
+        return parse(text).stream()
+                .map(each -> each == null ? "NULL" : "'" + each.replace("'", "''") + "'")
+                .collect(Collectors.joining(", ", "ARRAY[", "]"));
+    }
+
+    /** Does that for each {@code ANY('{...}')} and {@code ALL('{...}')}, which H2 accepts. */
+    public static String forH2(String sql) throws SQLException {
+        if (!sql.contains("'{") || !(SqlText.contains(sql, "ANY") || SqlText.contains(sql, "ALL"))) {
+            return sql;
+        }
+        List<SqlToken> tokens = SqlToken.code(sql);
+        StringBuilder text = new StringBuilder(sql);
+        for (int i = tokens.size() - 2; i >= 3; i--) {
+            SqlToken literal = tokens.get(i);
+            if (literal.text().startsWith("'{")
+                    && tokens.get(i - 1).is("(")
+                    && tokens.get(i + 1).is(")")
+                    && tokens.get(i - 2).isIn(Set.of("ANY", "ALL"))
+                    && tokens.get(i - 3).isIn(Set.of("=", "<", ">"))) {
+                text.replace(literal.start(), literal.end(), toSql(literal.unquoted()));
+            }
+        }
+        return text.toString();
+    }
+
+    public static List<@Nullable String> parse(String given) throws SQLException {
         String text = given.trim();
         if (!text.startsWith("{") || !text.endsWith("}")) {
             throw malformed(text);
@@ -37,7 +68,7 @@ final class ArrayText {
         List<@Nullable String> elements = new ArrayList<>();
         for (int at = inner.trim().isEmpty() ? inner.length() + 1 : 0; at <= inner.length(); ) {
             if (elements.size() == MAX_ELEMENTS) {
-                throw tooLong();
+                throw new SQLException(TOO_LONG, "54000");
             }
             at = addElement(inner, at, elements) + 1;
         }
@@ -45,7 +76,7 @@ final class ArrayText {
     }
 
     /** Returns the position of the comma after the element, or the end. */
-    private static int addElement(String text, int start, List<@Nullable String> elements) throws PgException {
+    private static int addElement(String text, int start, List<@Nullable String> elements) throws SQLException {
         StringBuilder value = new StringBuilder();
         boolean inQuotes = false;
         boolean isLiteral = false;
@@ -75,12 +106,10 @@ final class ArrayText {
         return at;
     }
 
-    static PgException tooLong() {
-        return new PgException("54000", "an array has more than " + MAX_ELEMENTS + " elements: split it");
-    }
-
-    private static PgException malformed(String text) {
-        return new PgException(
-                "22P02", PgException.quote(text) + " is no array with one dimension: write it as in {1,2}");
+    private static SQLException malformed(String text) {
+        return new SQLException(
+                '"' + text.substring(0, Math.min(text.length(), 80))
+                        + "\" is no array with one dimension: write it as in {1,2}",
+                "22P02");
     }
 }
