@@ -53,10 +53,31 @@ final class DumpTable {
      * A key or an index.
      *
      * @param name null if it has none
-     * @param orderedSql the columns with their directions
+     * @param columns none if the index has an expression or a condition
+     * @param items with their directions
+     * @param condition empty if the index has all rows
      */
     record TableKey(
-            KeyKind kind, String name, List<String> columns, String orderedSql, boolean nullsDistinct, long line) {}
+            KeyKind kind,
+            String name,
+            List<String> columns,
+            List<KeyItem> items,
+            List<DumpToken> condition,
+            boolean nullsDistinct,
+            long line) {
+        TableKey(
+                KeyKind kind,
+                String name,
+                List<String> columns,
+                List<KeyItem> items,
+                boolean nullsDistinct,
+                long line) {
+            this(kind, name, columns, items, List.of(), nullsDistinct, line);
+        }
+    }
+
+    /** @param sql follows the expression. Without one it begins with a column */
+    record KeyItem(List<DumpToken> expression, String sql) {}
 
     /** @param valueColumn the column that VALUE means in the check of a domain, otherwise null */
     record TableCheck(String name, List<DumpToken> condition, String valueColumn, long line) {}

@@ -245,7 +245,8 @@ final class ExpressionTranslator {
         if (token.isIn(PATTERN_OPERATORS)) {
             return token.text() + " " + pattern(in);
         }
-        if (token.isIn(SYMBOLS) && !(dialect == MYSQL && token.is("||"))) {
+        if ((token.isIn(SYMBOLS) && !(dialect == MYSQL && token.is("||")))
+                || (dialect == POSTGRESQL && (token.is("->") || token.is("->>")))) {
             return token.text();
         }
         String operator = OPERATORS.get(token.text());

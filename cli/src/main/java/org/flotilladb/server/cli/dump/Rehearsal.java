@@ -9,7 +9,7 @@ import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
 
 /**
- * Creates the tables and keys of a dump in a private H2 database in memory, without rows. H2 decides which definitions Flotilla accepts, so this
+ * Creates the tables and keys of a dump in a private H2 database in memory, without rows. H2 is faster, and decides which definitions Flotilla accepts, unless an index has an expression or a condition. So this
  * shows the losses of a load before it changes its database. Stateless.
  */
 final class Rehearsal {
@@ -18,7 +18,13 @@ final class Rehearsal {
     /** Returns a report with all losses, also those that the first reading has found. */
     static LoadReport run(DumpSchema schema) throws SQLException {
         LoadReport report = schema.report.withSameLosses();
-        try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:", syntaxSettings(schema.target))) {
+        boolean needsFlotilla =
+                schema.target.connection().getMetaData().getURL().startsWith("jdbc:flotilla:")
+                        && schema.tables.values().stream()
+                                .flatMap(table -> table.keys.stream())
+                                .anyMatch(key -> key.columns().isEmpty());
+        try (Connection connection = DriverManager.getConnection(
+                needsFlotilla ? "jdbc:flotilla:mem:" : "jdbc:h2:mem:", syntaxSettings(schema.target))) {
             TargetDatabase scratch = new TargetDatabase(connection);
             copyExistingObjects(schema, scratch);
             SchemaWriter writer = new SchemaWriter(schema, scratch, report);

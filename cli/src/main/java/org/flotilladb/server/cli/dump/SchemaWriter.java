@@ -10,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -78,7 +80,7 @@ final class SchemaWriter {
                     key.line(), "the primary key of " + table.name + " is a unique key, because it contains NULL");
             table.keys.set(
                     table.keys.indexOf(key),
-                    new TableKey(KeyKind.UNIQUE, key.name(), key.columns(), key.orderedSql(), true, key.line()));
+                    new TableKey(KeyKind.UNIQUE, key.name(), key.columns(), key.items(), true, key.line()));
         }
     }
 
@@ -349,6 +351,12 @@ final class SchemaWriter {
         if (key.kind() == KeyKind.PRIMARY && !table.existsInTarget()) {
             return;
         }
+        boolean isUnique = key.kind() != KeyKind.INDEX;
+        String what = describe(isUnique ? "key" : "index", key.name(), table);
+        String indexed = indexed(table, key, what, isUnique);
+        if (indexed == null) {
+            return;
+        }
         String unique = key.nullsDistinct() ? "UNIQUE " : "UNIQUE NULLS NOT DISTINCT ";
         String add = "ALTER TABLE " + table.name.sql() + " ADD ";
         SQLException rejection = named(table, key.name(), key.line(), name -> switch (key.kind()) {
@@ -357,14 +365,28 @@ final class SchemaWriter {
             case UNIQUE_INDEX, INDEX ->
                 "CREATE " + (key.kind() == KeyKind.INDEX ? "" : unique) + "INDEX "
                         + (name == null ? "" : new ObjectName(table.name.schema(), name).sql()) + " ON "
-                        + table.name.sql() + " (" + key.orderedSql() + ")";
+                        + table.name.sql() + indexed;
         });
-        boolean isUnique = key.kind() != KeyKind.INDEX;
-        succeeded(
-                rejection,
+        succeeded(rejection, key.line(), what, isUnique && !isNameInUse(rejection));
+    }
+
+    /** Returns the list of an index with its condition, or null if a part has no translation. */
+    private String indexed(DumpTable table, TableKey key, String what, boolean isUnique) {
+        Function<List<DumpToken>, String> sql = tokens -> translate(
+                () -> ExpressionTranslator.translate(tokens, schema, table.name.schema(), null, List.of(table)),
                 key.line(),
-                describe(isUnique ? "key" : "index", key.name(), table),
-                isUnique && !isNameInUse(rejection));
+                what,
+                isUnique);
+        StringJoiner items = new StringJoiner(", ", " (", ")");
+        for (DumpTable.KeyItem item : key.items()) {
+            String expression = item.expression().isEmpty() ? "" : sql.apply(item.expression());
+            if (expression == null) {
+                return null;
+            }
+            items.add((expression.isEmpty() ? "" : "(" + expression + ")") + item.sql());
+        }
+        String condition = key.condition().isEmpty() ? "" : sql.apply(key.condition());
+        return condition == null ? null : items + (condition.isEmpty() ? "" : " WHERE " + condition);
     }
 
     /** Runs a statement that names an index or constraint. The dialects need such names to be unique only in a table. */

@@ -14,6 +14,7 @@ import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.DumpSchema.DumpSequence;
 import org.flotilladb.server.cli.dump.DumpTable.ForeignKey;
+import org.flotilladb.server.cli.dump.DumpTable.KeyItem;
 import org.flotilladb.server.cli.dump.DumpTable.KeyKind;
 import org.flotilladb.server.cli.dump.DumpTable.TableCheck;
 import org.flotilladb.server.cli.dump.DumpTable.TableKey;
@@ -204,10 +205,12 @@ final class TableParser {
             } else if (in.accept("ON", "UPDATE")) {
                 column.onUpdate = in.until(AFTER_DEFAULT);
             } else if (in.accept("PRIMARY", "KEY")) {
-                table.keys.add(new TableKey(KeyKind.PRIMARY, name, own, ownSql, true, line));
+                table.keys.add(
+                        new TableKey(KeyKind.PRIMARY, name, own, List.of(new KeyItem(List.of(), ownSql)), true, line));
             } else if (in.accept("UNIQUE")) {
                 boolean distinct = !in.accept("NULLS", "NOT", "DISTINCT");
-                table.keys.add(new TableKey(KeyKind.UNIQUE, name, own, ownSql, distinct, line));
+                table.keys.add(new TableKey(
+                        KeyKind.UNIQUE, name, own, List.of(new KeyItem(List.of(), ownSql)), distinct, line));
             } else if (in.accept("CHECK")) {
                 table.checks.add(new TableCheck(name, in.group().rest(), ofDomain ? column.name : null, line));
             } else if (in.at("REFERENCES")) {
@@ -396,7 +399,7 @@ final class TableParser {
         String method = in.accept("USING") ? in.next().text() : "btree";
         String obstacle = method.matches("(?i)btree|hash") ? null : "Flotilla has no method " + method;
         List<String> columns = new ArrayList<>();
-        List<String> ordered = new ArrayList<>();
+        List<KeyItem> ordered = new ArrayList<>();
         for (TokenCursor item : in.group().items()) {
             DumpToken first = item.peek();
             boolean prefix =
@@ -404,25 +407,37 @@ final class TableParser {
             if (prefix && kind != KeyKind.INDEX) {
                 report.lost(line, "the prefix in " + what + ": Flotilla compares whole values");
             }
+            List<DumpToken> whole = item.rest();
             item.skip();
             if (!(first.isName() || first.isString())
                     || !(prefix || item.atEnd() || item.peek().isName())) {
-                obstacle = "it indexes an expression";
+                TokenCursor expression = new TokenCursor(whole, line);
+                List<DumpToken> value =
+                        expression.until(Set.of("ASC", "DESC", "NULLS", "TEXT_PATTERN_OPS", "VARCHAR_PATTERN_OPS"));
+                ordered.add(new KeyItem(value, expression.skipPast("DESC") ? " DESC" : ""));
                 continue;
             }
             String column = table.column(schema.name(first), line).name;
             columns.add(column);
-            ordered.add(SqlNames.quoted(column) + direction(item, kind, table.columns.get(column), what));
+            ordered.add(new KeyItem(
+                    List.of(), SqlNames.quoted(column) + direction(item, kind, table.columns.get(column), what)));
         }
         TokenCursor rest = new TokenCursor(in.rest(), line);
         boolean distinct = nullsDistinct && !rest.skipPast("NULLS", "NOT", "DISTINCT");
-        if (new TokenCursor(in.rest(), line).skipPast("WHERE")) {
-            obstacle = "it is a partial index";
-        }
+        TokenCursor where = new TokenCursor(in.rest(), line);
+        List<DumpToken> condition = where.skipPast("WHERE") ? where.rest() : List.of();
+        boolean isPlain = condition.isEmpty() && columns.size() == ordered.size();
         if (obstacle != null) {
             report.leftOut(line, what + ": " + obstacle, kind != KeyKind.INDEX);
         } else {
-            table.keys.add(new TableKey(kind, name, columns, String.join(", ", ordered), distinct, line));
+            table.keys.add(new TableKey(
+                    isPlain || kind == KeyKind.INDEX ? kind : KeyKind.UNIQUE_INDEX,
+                    name,
+                    isPlain ? columns : List.of(),
+                    ordered,
+                    condition,
+                    distinct,
+                    line));
         }
     }
 

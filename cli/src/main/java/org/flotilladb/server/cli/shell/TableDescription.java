@@ -151,17 +151,21 @@ final class TableDescription {
         ResultSet info = meta.getIndexInfo(null, table.schema(), table.name(), false, true);
         List<TableIndex> indexes = new ArrayList<>();
         boolean hasPrimary = false;
-        for (List<List<String>> index :
-                grouped(CatalogReader.rows(info, "INDEX_NAME", "COLUMN_NAME", "ASC_OR_DESC", "NON_UNIQUE"), 1)) {
+        for (List<List<String>> index : grouped(
+                CatalogReader.rows(info, "INDEX_NAME", "COLUMN_NAME", "ASC_OR_DESC", "NON_UNIQUE", "FILTER_CONDITION"),
+                1)) {
             // Drivers spell a boolean as FALSE, f or 0.
             boolean isUnique = index.get(0).get(3).matches("(?i)f.*|0");
             boolean isPrimary = !hasPrimary
                     && isUnique
                     && index.stream().map(row -> row.get(1)).toList().equals(primaryKey);
             hasPrimary |= isPrimary;
+            String condition = index.get(0).get(4);
             String columns = index.stream()
-                    .map(row -> catalog.sqlName(row.get(1)) + (row.get(2).equals("D") ? " DESC" : ""))
-                    .collect(Collectors.joining(", ", "(", ")"));
+                    .map(row -> (row.get(1).contains("(") ? row.get(1) : catalog.sqlName(row.get(1)))
+                            + (row.get(2).equals("D") ? " DESC" : ""))
+                    .collect(Collectors.joining(
+                            ", ", "(", condition == null || condition.isEmpty() ? ")" : ") WHERE " + condition));
             indexes.add(
                     isPrimary ? 0 : indexes.size(),
                     new TableIndex(

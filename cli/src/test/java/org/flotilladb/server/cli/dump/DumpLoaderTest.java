@@ -88,8 +88,6 @@ class DumpLoaderTest {
                 Loaded 2 rows into 2 tables from dump.sql:
                   1  CREW
                   1  SHOP.ORDER
-                Lost:
-                  line 25: the unique index SOME_NAMES of CREW: it is a partial index
                 Left out:
                   line 7: the function public.f
                 """, loadWithLosses("postgresql", dump));
@@ -384,6 +382,28 @@ class DumpLoaderTest {
         assertEquals("2020-01-01 00:00:00+09:30", run("SELECT ts FROM d"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+            postgresql @ USING btree (lower((a)::text)) WHERE (b IS NULL)
+            postgresql @ USING btree (((doc ->> 'k'::text)) DESC, lower((a)::text) text_pattern_ops)
+            postgresql @ USING btree (n) WHERE ((b IS NULL) AND (n > 0))
+            sqlite     @ (n + 1) WHERE b IS NULL
+            sqlite     @ (n) WHERE n = 1
+            """)
+    void indexKeepsItsExpressionAndCondition(String dialect, String index) throws Exception {
+        load(
+                dialect,
+                "CREATE TABLE t (a varchar(9), b int, n int, doc json); INSERT INTO t VALUES ('x', NULL, 1, '{\"k\": 1}'); CREATE UNIQUE INDEX u ON t "
+                        + index + ";");
+        run("INSERT INTO t (a, b, n) VALUES ('x', 1, 2), ('x', 1, 2)");
+        assertEquals(
+                "23505",
+                assertThrows(
+                                SQLException.class,
+                                () -> run("INSERT INTO t SELECT UPPER(a), b, n, doc FROM t WHERE n = 1"))
+                        .getSQLState());
+    }
+
     @Test
     void textColumnOfSqliteKeepsTheCurrentTimeAsItsDefault() throws Exception {
         load(
@@ -399,8 +419,8 @@ class DumpLoaderTest {
             postgresql @ the expression of T.B   @ (a text, b text GENERATED ALWAYS AS (initcap(a)) STORED UNIQUE)
             postgresql @ large objects           @ (a oid); SELECT pg_catalog.lo_create('1')
             postgresql @ infinity in 1 row       @ (a date); INSERT INTO t VALUES ('infinity')
-            postgresql @ indexes an expression   @ (a text); CREATE UNIQUE INDEX u ON t (lower(a))
-            postgresql @ a partial index         @ (a int); CREATE UNIQUE INDEX u ON t (a) WHERE a > 1
+            postgresql @ the key U of T          @ (a text); CREATE UNIQUE INDEX u ON t (initcap(a))
+            postgresql @ the key U of T          @ (a text); CREATE UNIQUE INDEX u ON t (a) WHERE initcap(a) = 'A'
             postgresql @ EXCLUDE                 @ (a int); ALTER TABLE t ADD CONSTRAINT e EXCLUDE USING gist (a WITH =)
             postgresql @ MATCH FULL              @ (a int, b int, UNIQUE (a, b), FOREIGN KEY (b, a) REFERENCES t (a, b) MATCH FULL)
             postgresql @ a single partition      @ (a int) PARTITION BY LIST (a); CREATE TABLE p PARTITION OF t DEFAULT; CREATE UNIQUE INDEX u ON p (a)
