@@ -1,5 +1,7 @@
 package org.flotilladb.sqltests.translation;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -193,6 +195,30 @@ class TranslatedJdbcTest {
                             copy,
                             "INSERT INTO t (k, n) VALUES ('{\"a\":1}', 1), ('{\"a\": 1}', 1) ON CONFLICT ((k->>'a')) WHERE n = 1 DO NOTHING"));
         }
+    }
+
+    @Test
+    void indexIsBuiltAndDroppedBesideAWriter() throws Exception {
+        Answers.of(db, "ALTER TABLE t ADD made uuid DEFAULT gen_random_uuid(); CREATE TABLE child (t BIGINT REFERENCES t); CREATE VIEW v AS TABLE t");
+        Answers.of(db, "INSERT INTO t (k, n) SELECT 'K' || x, 0 FROM SYSTEM_RANGE(1, 3000)");
+        AtomicBoolean isDone = new AtomicBoolean();
+        try (ExecutorService thread = Executors.newSingleThreadExecutor();
+                Connection other = DriverManager.getConnection(url)) {
+            Future<Integer> writes = thread.submit(() -> {
+                int count = 0;
+                while (!isDone.get()) {
+                    Answers.of(other, UPSERT.replace("?, ?", "{'K" + (++count * 7 % 4000) + "'}, 1"));
+                }
+                return count;
+            });
+            try {
+                Answers.of(db, "CREATE INDEX gone ON t ((n + 1)); CREATE UNIQUE INDEX low ON t (LOWER(k)) WHERE n >= 0; DROP INDEX gone");
+            } finally {
+                isDone.set(true);
+            }
+            assertEquals(writes.get().toString(), Answers.of(db, "SELECT SUM(n) FROM v WHERE LOWER(k) LIKE 'k%' AND n >= 0"));
+        }
+        assertTrue(Answers.of(db, "SELECT * FROM FLOTILLA_CHECK()").contains("no differences"));
     }
 
     @Test
