@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 class H2ScriptsTest {
     /**
      * The missing features are spatial indexes, two-phase commit, and listings that show the schema of Flotilla's functions. Flotilla also
-     * rejects the DDL statements after which H2 could not load its catalog.
+     * rejects the DDL statements after which H2 could not load its catalog, and accepts forms of PostgreSQL for which the scripts expect an error.
      */
-    private static final double LEAST_SHARE = 0.9970;
+    private static final double LEAST_SHARE = 0.9965;
 
     @Test
     void nearlyAllStatementsOfPlainH2Pass() throws Exception {
