@@ -255,6 +255,19 @@ public class PlansTest {
     }
 
     @Test
+    void streamedViewKeepsItsPlaceWhileASubqueryHashesTheSameView() throws SQLException {
+        rows(
+                db,
+                "CREATE TABLE many(id INT PRIMARY KEY) AS SELECT * FROM SYSTEM_RANGE(1, 3000); CREATE TABLE copied(id INT);"
+                        + " CREATE VIEW parts AS SELECT id, MOD(id, 500) a FROM many");
+        assertEquals(
+                List.of("2501"),
+                rows(
+                        db,
+                        "INSERT INTO copied SELECT x.id FROM parts x WHERE x.id > ANY (SELECT y.a FROM parts y WHERE y.a = x.a)"));
+    }
+
+    @Test
     void explanationNamesTheTableBehindAnAliasOrASynonym() throws SQLException {
         rows(db, "CREATE SYNONYM receipts FOR sales");
         assertTrue(explain(db, "SELECT * FROM sales").contains("/* SALES: estimated"));

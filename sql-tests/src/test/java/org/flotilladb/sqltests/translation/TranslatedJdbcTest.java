@@ -1,7 +1,5 @@
 package org.flotilladb.sqltests.translation;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
@@ -199,7 +198,9 @@ class TranslatedJdbcTest {
 
     @Test
     void indexIsBuiltAndDroppedBesideAWriter() throws Exception {
-        Answers.of(db, "ALTER TABLE t ADD made uuid DEFAULT gen_random_uuid(); CREATE TABLE child (t BIGINT REFERENCES t); CREATE VIEW v AS TABLE t");
+        Answers.of(
+                db,
+                "ALTER TABLE t ADD made uuid DEFAULT gen_random_uuid(); CREATE TABLE child (t BIGINT REFERENCES t); CREATE VIEW v AS TABLE t");
         Answers.of(db, "INSERT INTO t (k, n) SELECT 'K' || x, 0 FROM SYSTEM_RANGE(1, 3000)");
         AtomicBoolean isDone = new AtomicBoolean();
         try (ExecutorService thread = Executors.newSingleThreadExecutor();
@@ -212,11 +213,15 @@ class TranslatedJdbcTest {
                 return count;
             });
             try {
-                Answers.of(db, "CREATE INDEX gone ON t ((n + 1)); CREATE UNIQUE INDEX low ON t (LOWER(k)) WHERE n >= 0; DROP INDEX gone");
+                Answers.of(
+                        db,
+                        "CREATE INDEX gone ON t ((n + 1)); CREATE UNIQUE INDEX low ON t (LOWER(k)) WHERE n >= 0; DROP INDEX gone");
             } finally {
                 isDone.set(true);
             }
-            assertEquals(writes.get().toString(), Answers.of(db, "SELECT SUM(n) FROM v WHERE LOWER(k) LIKE 'k%' AND n >= 0"));
+            assertEquals(
+                    writes.get().toString(),
+                    Answers.of(db, "SELECT SUM(n) FROM v WHERE LOWER(k) LIKE 'k%' AND n >= 0"));
         }
         assertTrue(Answers.of(db, "SELECT * FROM FLOTILLA_CHECK()").contains("no differences"));
     }

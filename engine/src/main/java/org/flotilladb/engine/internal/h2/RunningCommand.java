@@ -79,6 +79,8 @@ public final class RunningCommand {
     /** Whether the engine, not the user, has switched on lazy execution for this statement. */
     boolean streams;
 
+    /** H2 switches the setting of the session off within each eager subquery. */
+    private final boolean beganLazily;
     /** H2 reuses the results that the session has computed since it got this modification number. */
     private long dataId;
 
@@ -161,6 +163,7 @@ public final class RunningCommand {
         this.statement = statement;
         this.command = command;
         this.sql = sql;
+        this.beganLazily = session != null && session.isLazyQueryExecution();
         this.h2Transaction = command == null ? null : session.getTransaction();
         this.undoPosition = command == null ? 0 : h2Transaction.setSavepoint();
         this.valuesBefore = isMerge(statement) ? new SessionValues(session) : null;
@@ -665,6 +668,11 @@ public final class RunningCommand {
     /** The watcher receives the number of rows that a query of this statement has produced, from time to time. */
     public void watchRows(LongConsumer next) {
         watcher = next;
+    }
+
+    /** Whether some of its queries may be open between their rows. */
+    boolean mayRunLazily() {
+        return streams || beganLazily;
     }
 
     public void setStreams(boolean isLazy) {

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.h2.command.Prepared;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.command.query.SelectUnion;
@@ -185,15 +184,15 @@ public final class ViewPlans {
      * Returns a plan with which another part of the statement reads all rows of the same query, or null. H2 keeps its result, so it runs once.
      * A lazy query has no such result, and may be running.
      */
-    public static QueryExpressionIndex ofOtherUse(Prepared statement, QueryExpressionIndex present) {
+    public static QueryExpressionIndex ofOtherUse(RunningCommand running, QueryExpressionIndex present) {
         List<QueryExpressionIndex> found = new ArrayList<>();
-        CommandTree.visitPlan(statement, part -> {
+        CommandTree.visitPlan(running.statement(), part -> {
             if (part instanceof RegularQueryExpressionIndex plan
                     && plan.getTable() == present.getTable()
                     && H2Fields.VIEW_SQL.get(plan).equals(H2Fields.VIEW_SQL.get(present))
                     && originalsOf(plan).equals(originalsOf(present))
                     && !hasMasks(plan)
-                    && (plan.getQuery().isNeverLazy() || !statement.getSession().isLazyQueryExecution())) {
+                    && (plan.getQuery().isNeverLazy() || !running.mayRunLazily())) {
                 found.add(plan);
             }
         });

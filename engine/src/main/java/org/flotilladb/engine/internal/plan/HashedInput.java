@@ -175,7 +175,7 @@ final class HashedInput implements RunningCommand.Kept {
                 .max()
                 .orElse(0);
         QueryExpressionIndex present = (QueryExpressionIndex) filter.getIndex();
-        source = ViewPlans.ofOtherUse(running.statement(), present);
+        source = ViewPlans.ofOtherUse(running, present);
         if (Shortcut.SHARED_VIEW.countIf(source != null)) {
             keys().fixedSearch.clear();
             buildNs = isForeseen ? 0 : scansNs / FORESEEN_DIVISOR;
