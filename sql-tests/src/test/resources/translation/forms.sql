@@ -94,6 +94,16 @@ CREATE INDEX ON jobs ((CAST(due AS DATE))) => !must depend only on the row
 CREATE INDEX ON jobs (EXTRACT(HOUR FROM due)) => !must depend only on the row
 CREATE INDEX ON jobs USING gin (state) => !index an expression
 
+# A column that an index reads goes with exactly the named ones
+CREATE TABLE t (id INT, a INT, b INT, c INT, cascade INT)
+CREATE INDEX ON t ((a + b))
+CREATE INDEX ON t ((c + 1))
+ALTER TABLE t DROP COLUMN a, typo => !42S22
+ALTER TABLE t DROP COLUMN a CASCADE => !Syntax error
+ALTER TABLE t DROP COLUMN IF EXISTS a, typo
+ALTER TABLE t DROP COLUMN b, DROP COLUMN c
+INSERT INTO t VALUES (1, 2) RETURNING cascade => 2
+
 # JSON
 CREATE TABLE docs (id INT PRIMARY KEY, doc jsonb NOT NULL DEFAULT '{}')
 INSERT INTO docs VALUES (1, '{"a": {"b": "x y"}, "n": 1.50, "l": [1, {"k": null}], "t": true}'::jsonb), (2, {'{"n": 10}'}::jsonb), (3, DEFAULT)

@@ -5,7 +5,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import org.flotilladb.engine.SqlGrammar;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.H2Statements;
@@ -52,13 +51,7 @@ final class IndexUpkeep {
 
     private static @Nullable Translation altered(SessionLocal session, Table table, TokenList in, int action) {
         if (in.is(action, "DROP") && !in.isIn(action + 1, Set.of("CONSTRAINT", "PRIMARY", "FOREIGN", "INDEX"))) {
-            List<Column> columns = in.range(action + 1, in.size()).stream()
-                    .filter(token -> SqlGrammar.isName(token) && !token.is("COLUMN"))
-                    .map(token -> table.findColumn(Catalog.stored(session, token)))
-                    .filter(Objects::nonNull)
-                    .toList();
-            List<Index> indexes = indexesOf(table, columns, true);
-            return indexes.isEmpty() ? null : dropped(table, indexes, columns);
+            return withoutColumns(session, table, in.part(action + 1, in.size()));
         }
         if (in.isIn(action, Set.of("ALTER", "MODIFY", "CHANGE"))
                 && session.prepare(in.text()) instanceof AlterTableAlterColumn alter) {
@@ -79,6 +72,24 @@ final class IndexUpkeep {
             }
         }
         return null;
+    }
+
+    /** @param in the tokens after DROP. H2 reports any other form than a list of names */
+    private static @Nullable Translation withoutColumns(SessionLocal session, Table table, TokenList in) {
+        int start = in.is(0, "COLUMN") ? 1 : 0;
+        boolean mayLack = in.is(start, "IF", "EXISTS");
+        start += mayLack ? 2 : 0;
+        int parentheses = in.is(start, "(") && in.next(start) == in.size() ? 1 : 0;
+        List<TokenList> items = in.split(start + parentheses, in.size() - parentheses, ",");
+        if (!items.stream().allMatch(each -> each.size() == 1 && each.at(0).isName())) {
+            return null;
+        }
+        List<Column> columns = items.stream()
+                .map(each -> table.getColumn(Catalog.stored(session, each.at(0)), mayLack))
+                .filter(Objects::nonNull)
+                .toList();
+        List<Index> indexes = indexesOf(table, columns, true);
+        return indexes.isEmpty() ? null : dropped(table, indexes, columns);
     }
 
     /** A condition gives a boolean for each type of whole numbers. */
