@@ -28,6 +28,7 @@ import org.flotilladb.engine.internal.json.JsonFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.session.AdvisoryLocks;
 import org.flotilladb.engine.internal.session.StalenessFunction;
+import org.flotilladb.engine.postgres.PgFunctions;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
@@ -98,9 +99,13 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_STORE_GONE", AdminFunctions.class, "storeGone"),
             new Function("FLOTILLA_SET_PLACEMENT", AdminFunctions.class, "setPlacement"));
 
+    private static final Function SESSION_ZONE = new Function("PG_ZONE", PgFunctions.class, "zone");
+
     private static final Map<String, Function> BY_NAME = Stream.of(
                     FUNCTIONS.stream(),
                     functions(JsonFunctions.class, JsonFunctions.METHODS),
+                    functions(PgFunctions.class, PgFunctions.METHODS),
+                    Stream.of(SESSION_ZONE),
                     functions(AdvisoryLocks.class, AdvisoryLocks.METHODS))
             .flatMap(each -> each)
             .collect(Collectors.toUnmodifiableMap(Function::name, each -> each));
@@ -137,8 +142,9 @@ final class AdminSchema extends Schema {
                 database.sysIdentifier(function.name),
                 function.owner.getName() + "." + function.method,
                 true);
-        alias.setTemporary(true);
-        alias.setDeterministic(function.owner == JsonFunctions.class);
+        // H2 keeps temporary objects out of the constraints of ordinary tables.
+        alias.setTemporary(function.owner != JsonFunctions.class && function.owner != PgFunctions.class);
+        alias.setDeterministic(function.owner == JsonFunctions.class || PgFunctions.METHODS.containsKey(function.name));
         H2Expressions.acceptResults(alias);
         return alias;
     }

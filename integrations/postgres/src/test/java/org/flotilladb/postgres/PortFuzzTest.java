@@ -1,5 +1,7 @@
 package org.flotilladb.postgres;
 
+import org.flotilladb.postgres.StartupRequest;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -7,21 +9,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.TokenList;
-import org.flotilladb.postgres.sql.CastRewriter;
 import org.flotilladb.postgres.sql.ClientText;
 import org.flotilladb.postgres.sql.NameRules;
-import org.flotilladb.postgres.sql.SelectRewriter;
+import org.flotilladb.postgres.sql.Surroundings;
+import org.flotilladb.postgres.sql.TableShapes;
+import org.flotilladb.postgres.sql.TypedSql;
 import org.flotilladb.postgres.value.BinaryFormat;
 import org.flotilladb.postgres.value.TextFormat;
 import org.flotilladb.postgres.value.WireType;
@@ -59,6 +66,10 @@ class PortFuzzTest {
             "MERGE INTO t ( id , doc ) KEY ( id ) VALUES ( $1 , '{}' )",
             "SELECT CAST ( id AS numeric ) , '[1]' :: json FROM \"t\" WHERE \"id\" = ANY ( $1 )",
             "SELECT c . oid :: pg_catalog . regclass FROM pg_catalog . pg_class c",
+            "WITH RECURSIVE r ( n ) AS ( SELECT 1 UNION SELECT n FROM r ) SELECT t . * , sum ( n ) OVER ( ORDER BY n ROWS 1 PRECEDING ) FROM r JOIN t ON TRUE",
+            "INSERT INTO t SELECT * FROM unnest ( ARRAY [ 1 ] ) x ON CONFLICT ( id ) DO UPDATE SET doc = $1 RETURNING CASE id WHEN 1 THEN doc ->> 'a' END",
+            "CREATE TEMP TABLE u ( a numeric DEFAULT 1 CHECK ( a > 0 ) , b text [ ] REFERENCES t ( id ) )",
+            "ALTER TABLE t ALTER COLUMN doc TYPE json USING doc",
             "SET TIME ZONE 2",
             "BEGIN ISOLATION LEVEL SERIALIZABLE",
             "ROLLBACK TO s",
@@ -85,37 +96,34 @@ class PortFuzzTest {
     }
 
     @Test
-    void rewritingKeepsStringsAndQuotedNames() {
-        int rewritten = 0;
-        for (int i = 0; i < 10 * ROUNDS; i++) {
-            String sql = statement();
-            NameRules rules = new NameRules(NameRules.Folding.UPPER, false);
-            MemoryAccount memory = new MemoryAccount(new AtomicLong());
-            StringBuilder result = new StringBuilder();
-            try {
-                for (TokenList tokens : ClientText.split(sql, rules, memory)) {
-                    result.append(TokenList.text(
-                                    SelectRewriter.rewrite(CastRewriter.rewrite(tokens, true), rules, memory)
-                                            .copy()))
-                            .append(';');
+    void stringsAndQuotedNamesNeverBecomeCode() throws Exception {
+        int translated = 0;
+        try (Connection h2 =
+                DriverManager.getConnection("jdbc:h2:mem:;INIT=CREATE TABLE t (id INT PRIMARY KEY, doc JSON)")) {
+            NameRules rules = NameRules.of(h2);
+            for (int i = 0; i < 10 * ROUNDS; i++) {
+                String sql = statement();
+                MemoryAccount memory = new MemoryAccount(new AtomicLong());
+                Surroundings surroundings = new Surroundings(
+                        new TableShapes(h2, rules), ZoneOffset.UTC, ZoneOffset.UTC, name -> "a'; b", memory, Set.of());
+                try {
+                    for (TokenList tokens : ClientText.split(sql, rules, memory)) {
+                        String text =
+                                TypedSql.of(tokens, List.of(), surroundings).text();
+                        assertTrue(
+                                SqlToken.stream(text)
+                                        .noneMatch(token -> token.is(";") || token.kind() == SqlToken.Kind.COMMENT),
+                                "seed " + SEED + ": " + sql + " became " + text);
+                        translated++;
+                    }
+                } catch (SQLException refused) {
+                    // Most damaged statements are.
+                } catch (RuntimeException e) {
+                    throw new AssertionError("seed " + SEED + ": " + sql, e);
                 }
-            } catch (PgException e) {
-                continue;
-            }
-            rewritten++;
-            List<String> after = SqlToken.code(result.toString()).stream()
-                    .map(SqlToken::text)
-                    .toList();
-            List<SqlToken> before = SqlToken.code(sql);
-            for (int at = 0; at < before.size(); at++) {
-                String text = before.get(at).text();
-                boolean isBytes = SqlToken.at(before, at + 3).is("bytea");
-                assertTrue(
-                        !(text.equals(STRING) || text.equals(NAME)) || isBytes || after.contains(text),
-                        "seed " + SEED + ": " + sql + " became " + result);
             }
         }
-        assertTrue(rewritten > ROUNDS);
+        assertTrue(translated > ROUNDS);
     }
 
     @Test
@@ -224,7 +232,7 @@ class PortFuzzTest {
                         type, new String(random.nextBoolean() ? given : damage(given), UTF_8), ZoneOffset.UTC);
                 assertNotNull(BinaryFormat.decode(type, damage(BinaryFormat.encode(type, value)), ZoneOffset.UTC));
                 read++;
-            } catch (PgException e) {
+            } catch (SQLException e) {
                 assertTrue(
                         e.getSQLState().matches("22...|08P01|0A000|42804|54000"),
                         "seed " + SEED + ": " + e.getSQLState());

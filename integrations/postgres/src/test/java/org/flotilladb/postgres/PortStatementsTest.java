@@ -1,5 +1,7 @@
 package org.flotilladb.postgres;
 
+import org.flotilladb.postgres.PostgresPort;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.flotilladb.postgres.TestPort.assertState;
 import static org.flotilladb.postgres.TestPort.rows;
@@ -119,12 +121,91 @@ class PortStatementsTest {
     }
 
     @Test
-    void ddlInATransactionWarns() throws Exception {
+    void ddlCommitsNoRowsAndNoRollbackPretendsToUndoIt() throws Exception {
         try (RawClient client = port.raw()) {
             assertEquals(
-                    "C C N:01000 C C Z:I",
-                    client.query("BEGIN; INSERT INTO items VALUES (1); CREATE INDEX ON items (id); ROLLBACK"));
-            assertEquals("1", ids());
+                    "C C E:25001 Z:E", client.query("BEGIN; INSERT INTO items VALUES (1); CREATE INDEX ON items (id)"));
+            assertEquals(
+                    "C C E:25001 Z:I",
+                    client.query("ROLLBACK; INSERT INTO items VALUES (1); CREATE INDEX ON items (id)"));
+            assertEquals(
+                    "C N:01000 C C E:0A000 Z:I",
+                    client.query("BEGIN; CREATE INDEX ON items (id); INSERT INTO items VALUES (1); ROLLBACK"));
+            assertEquals("", ids());
+            assertEquals("C C Z:I", client.query("INSERT INTO items VALUES (2); INSERT INTO items VALUES (3)"));
+            assertEquals("C E:0A000 Z:E", client.query("BEGIN; TRUNCATE items"));
+            assertEquals("2|3", ids());
+            assertEquals("C Z:I", client.query("ROLLBACK"));
+            assertEquals("C Z:I", client.query("TRUNCATE items"));
+            assertEquals("", ids());
+        }
+    }
+
+    @Test
+    void scriptWithAnOpenCommentRunsNothing() throws Exception {
+        try (RawClient client = port.raw()) {
+            assertEquals(
+                    "E:42601 Z:I",
+                    client.query("INSERT INTO items VALUES (1); COMMIT; DELETE FROM items /* logs/* */ WHERE id = 2"));
+            assertEquals("", ids());
+        }
+    }
+
+    @Test
+    void preparedStatementFollowsTheSearchPathAndTheTypesOfItsColumns() throws Exception {
+        run(port.admin, """
+        CREATE SCHEMA acme; CREATE TABLE acme.bills (id INT, n INT) AS SELECT 1, 7;
+        CREATE SCHEMA "acme-eu"; CREATE TABLE "acme-eu".bills (id INT, n INT) AS SELECT 1, 9""");
+        String half = "SELECT (n / 2)::float FROM bills";
+        try (Connection client = port.client("app", "pw", "&prepareThreshold=1")) {
+            for (String schema : List.of("acme", "acme-eu", "acme")) {
+                client.setSchema(schema);
+                assertEquals(schema.equals("acme") ? "7" : "9", rows(client, "SELECT n FROM bills WHERE id = ?", 1));
+            }
+            assertEquals(3, Double.parseDouble(rows(client, half)));
+            run(port.admin, "ALTER TABLE acme.bills ALTER COLUMN n SET DATA TYPE NUMERIC(9)");
+            assertEquals(3.5, Double.parseDouble(rows(client, half)));
+            run(client, "SET search_path = later, acme; CREATE SCHEMA later; CREATE TABLE bills (id INT)");
+            assertEquals("0", rows(client, "SELECT count(*) FROM later.bills"));
+        }
+    }
+
+    @Test
+    void temporaryTableBelongsToItsSessionUntilDiscard() throws Exception {
+        try (Connection one = port.client();
+                Connection other = port.client()) {
+            for (Connection client : List.of(one, other)) {
+                run(client, "CREATE TEMP TABLE IF NOT EXISTS picked (id INT); INSERT INTO picked VALUES (1)");
+                assertEquals("1", rows(client, "TABLE picked"));
+            }
+            run(one, "DISCARD ALL");
+            assertState("42P01", () -> run(one, "TABLE picked"));
+            assertState("0A000", () -> run(one, "CREATE TEMP TABLE IF NOT EXISTS items (id INT)"));
+        }
+    }
+
+    @Test
+    void bothTimeoutsEndTheWaitForALock() throws Exception {
+        run(port.admin, "INSERT INTO items VALUES (1)");
+        try (Connection holder = port.client();
+                Connection client = port.client()) {
+            run(holder, "BEGIN; UPDATE items SET id = 1");
+            run(client, "SET lock_timeout = 0; SET statement_timeout = '50ms'");
+            assertState("57014", () -> run(client, "DELETE FROM items"));
+            run(client, "SET lock_timeout = 50; RESET statement_timeout");
+            assertState("55P03", () -> run(client, "DELETE FROM items"));
+        }
+    }
+
+    @Test
+    void userWhoMayOnlyInsertGetsTheTypesOfTheColumns() throws Exception {
+        run(
+                port.admin,
+                "ALTER TABLE items ADD tags VARCHAR ARRAY; CREATE USER feed PASSWORD 'pw'; GRANT INSERT ON items TO feed");
+        try (Connection client = port.client("feed", "pw", "")) {
+            rows(client, "INSERT INTO items VALUES (1, ?)", "{a,b}");
+            assertState("42501", () -> run(client, "TABLE items"));
+            assertEquals("2", rows(port.admin, "SELECT CARDINALITY(tags) FROM items"));
         }
     }
 
@@ -232,8 +313,10 @@ class PortStatementsTest {
             quoteCharacter = '`',
             value = {
                 "SELECT * FROM items a FULL JOIN items b ON a.id = b.id | UNION ALL",
-                "SELECT now() - interval '1 hour' | INTERVAL '1' HOUR",
-                "SELECT '1 day'::interval | INTERVAL '1' HOUR",
+                "SELECT now() AT LOCAL | zone of the session",
+                "SELECT now() AT TIME ZONE 'CET' | Europe/Rome",
+                "SELECT 1::money | numeric",
+                "SELECT 1 << 40 | power of two",
                 "COPY items TO STDOUT | export",
                 "DECLARE c CURSOR FOR TABLE items | fetch size",
                 "SELECT E'\\101' | parameter",

@@ -244,15 +244,16 @@ class PortValuesTest {
                     "1.5,1.001",
                     rows(client, "SELECT id * ?, id + ? FROM docs WHERE id = 1", 1.5, new BigDecimal("0.001")));
 
-            assertState("42P18", () -> run(client, "INSERT INTO docs (id, doc) SELECT 3, '{}'"));
-            assertState("42P18", () -> rows(client, "UPDATE docs SET doc = COALESCE(?, doc)", "7"));
-            rows(client, "UPDATE docs SET doc = COALESCE(?::json, doc) WHERE LOWER(id) = ?", "7", "2");
+            run(client, "INSERT INTO docs (id, doc) SELECT 3, '{}'");
+            assertEquals("{}", rows(port.admin, "SELECT doc FROM docs WHERE id = 3"));
+            assertState("0A000", () -> run(client, "UPDATE docs SET doc = id::text"));
+            rows(client, "UPDATE docs SET doc = COALESCE(?, doc) WHERE id::text = ?", "7", "2");
             assertEquals("7", rows(port.admin, "SELECT doc FROM docs WHERE id = 2"));
         }
     }
 
     @Test
-    void defaultsTakeTheTypeOfTheirColumnOrAreRefused() throws Exception {
+    void defaultsTakeTheTypeOfTheirColumn() throws Exception {
         try (Connection client = port.client()) {
             run(
                     client,
@@ -260,9 +261,10 @@ class PortValuesTest {
             run(client, "ALTER TABLE kept ADD COLUMN later JSON DEFAULT '[]'; INSERT INTO kept (id) VALUES (1)");
             assertEquals("{},00,[1],7,[]", rows(port.admin, "SELECT doc, RAWTOHEX(raw), json, n, later FROM kept"));
 
-            assertState("42P18", () -> run(client, "ALTER TABLE kept ALTER COLUMN doc SET DEFAULT '[2]'"));
-            assertState("42P18", () -> run(client, "ALTER TABLE kept ADD tags VARCHAR ARRAY DEFAULT '{}'"));
-            run(client, "ALTER TABLE kept ALTER COLUMN doc SET DEFAULT '[2]'::json");
+            run(
+                    client,
+                    "ALTER TABLE kept ALTER COLUMN doc SET DEFAULT '[2]'; ALTER TABLE kept ADD tags VARCHAR ARRAY DEFAULT '{}'::varchar[]");
+            assertEquals("0", rows(port.admin, "SELECT CARDINALITY(tags) FROM kept"));
             assertEquals("[2]", rows(client, "SELECT doc FROM FINAL TABLE (INSERT INTO kept (id) VALUES (2))"));
         }
     }
@@ -300,25 +302,33 @@ class PortValuesTest {
     }
 
     @Test
-    void atLocalGivesFunctionsTheZoneOfTheSession() throws Exception {
+    void functionsUseTheZoneOfTheSessionThatRunsThem() throws Exception {
         try (Connection client = port.client()) {
             run(port.admin, "CREATE TABLE moments AS SELECT TIMESTAMP WITH TIME ZONE '2024-01-01 12:00:00+05' placed");
+            run(client, "CREATE VIEW days AS SELECT date_trunc('day', placed) AS day FROM moments");
             run(client, "SET TimeZone = 'America/New_York'");
             assertEquals(
-                    "12,2,2024-01-01 00:00:00-05",
-                    rows(
-                            client,
-                            "SELECT EXTRACT(HOUR FROM placed), EXTRACT(HOUR FROM placed AT LOCAL), DATE_TRUNC('day', placed AT LOCAL) FROM moments"));
+                    "2,2024-01-01 00:00:00-05",
+                    rows(client, "SELECT extract(hour FROM placed), day FROM moments, days"));
+        }
+    }
+
+    @Test
+    void timesHaveAtMostSixDigitsOfASecond() throws Exception {
+        run(
+                port.admin,
+                "CREATE TABLE fine AS SELECT TIMESTAMP '2024-01-01 00:00:00.123456789' at, INTERVAL '1.666666667' SECOND span");
+        for (String format : List.of("&binaryTransfer=false", "&prepareThreshold=-1")) {
+            try (Connection client = port.client("app", "pw", format)) {
+                assertEquals("2024-01-01 00:00:00.123457,00:00:01.666667", rows(client, "TABLE fine"));
+            }
         }
     }
 
     @Test
     void valuesThatTheOtherSideCannotHoldAreRefused() throws Exception {
         try (RawClient client = port.raw()) {
-            String nanos = "SELECT TIMESTAMP '2024-01-01 00:00:00.123456789'";
-            assertEquals(
-                    "1 2 E:22008 Z:I",
-                    client.parse("", nanos).bind("", "", 1).execute("", 0).sync());
+
             assertEquals("T E:22003 Z:I", client.query("SELECT CAST('1e200000' AS DECFLOAT)"));
             assertEquals("T E:22021 Z:I", client.query("SELECT CHAR(55357)"));
             Map<String, String> states = Map.of(
@@ -326,9 +336,9 @@ class PortValuesTest {
                     "$1::real=1e50", "22003",
                     "$1::numeric=1e-1001", "22003",
                     "$1::date=infinity", "22007",
-                    "$1::interval=1 mon 1 day", "0A000",
+                    "$1::interval=1 fortnight", "22P02",
                     "$1::int[]={{1}}", "22P02",
-                    "LOCALTIMESTAMP > $1=2024-01-01 10:00:00+02", "42P18");
+                    "DATEADD(DAY, 1, $1)::text=2024-01-01 10:00:00+02", "42P18");
             for (Map.Entry<String, String> each : states.entrySet()) {
                 String[] parts = each.getKey().split("=");
                 assertEquals(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.SqlCounters.StatementKind;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.StatementShapes;
 import org.flotilladb.engine.internal.activity.StatementUsage;
@@ -198,17 +199,18 @@ final class KnownStatements {
 
     /** A dry run gets texts that are translated already. */
     private Translation translate(String sql, StatementDescription asWritten) {
-        if (asWritten.kind() == StatementDescription.Kind.INVALID) {
-            Translation found = Translator.ofRejected(session, sql);
-            return found != null
-                            && found.storesOwnFunction()
-                            && CatalogMirror.of(session).keySpace().isUpgrading()
-                    ? Translation.afterUpgrade()
-                    : found;
+        boolean isRejected = asWritten.kind() == StatementDescription.Kind.INVALID;
+        if (!isRejected && (asWritten.ddl() == null || CatalogMirror.of(session).isDryRun())) {
+            return null;
         }
-        return asWritten.ddl() == null || CatalogMirror.of(session).isDryRun()
-                ? null
-                : Translator.ofDefinition(session, sql);
+        Translation found = isRejected ? Translator.ofRejected(session, sql) : Translator.ofDefinition(session, sql);
+        // The port for PostgreSQL's clients writes such calls itself.
+        return CatalogMirror.of(session).keySpace().isUpgrading()
+                        && (found != null
+                                ? found.storesOwnFunction()
+                                : Translation.storesOwnFunction(SqlToken.code(sql)))
+                ? Translation.afterUpgrade()
+                : found;
     }
 
     /** Returns the matches of the text that runs now. */

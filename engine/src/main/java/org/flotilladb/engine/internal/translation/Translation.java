@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.Rewrite;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.engine.TranslatedText;
 import org.flotilladb.engine.internal.h2.ConflictClause;
@@ -54,18 +55,21 @@ public record Translation(
     /** Refuses a definition that a node of an earlier release could not load. */
     public static Translation afterUpgrade() {
         return refused(Refusals.of(
-                        "A JSON function in a definition, while the cluster has nodes of an earlier release,",
+                        "A function of JSON or of PostgreSQL in a definition, while the cluster has nodes of an earlier release,",
                         "upgrade all nodes first")
                 .getSQLException());
     }
 
     public boolean storesOwnFunction() {
-        TokenList definition = steps.isEmpty() ? tokens : Rewrite.of(steps.getFirst());
-        return definition.isIn(0, Set.of("CREATE", "ALTER"))
-                && IntStream.range(0, definition.size())
-                        .anyMatch(i -> definition.at(i).unquoted().equalsIgnoreCase("FLOTILLA")
-                                && definition.is(i + 1, ".")
-                                && definition.is(i + 3, "("));
+        return storesOwnFunction((steps.isEmpty() ? tokens : Rewrite.of(steps.getFirst())).copy());
+    }
+
+    public static boolean storesOwnFunction(List<SqlToken> definition) {
+        return SqlToken.at(definition, 0).isIn(Set.of("CREATE", "ALTER"))
+                && IntStream.range(3, definition.size())
+                        .anyMatch(i -> definition.get(i - 3).unquoted().equalsIgnoreCase("FLOTILLA")
+                                && definition.get(i - 2).is(".")
+                                && definition.get(i).is("("));
     }
 
     /** Whether H2 runs {@link #sql}. */
@@ -75,7 +79,10 @@ public record Translation(
 
     @Override
     public void complete(PreparedStatement h2) {
-        complete(H2Statements.parameters(h2));
+        // A DDL statement may be a proxy, and has no clause.
+        if (clause != null) {
+            complete(H2Statements.parameters(h2));
+        }
     }
 
     @Override

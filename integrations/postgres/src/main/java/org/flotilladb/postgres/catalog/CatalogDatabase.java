@@ -8,8 +8,11 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import org.flotilladb.engine.postgres.PgFunctions;
 import org.flotilladb.postgres.sql.NameRules;
+import org.flotilladb.postgres.sql.TableShapes;
 import org.flotilladb.postgres.value.WireType;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.h2.jdbc.JdbcConnection;
@@ -22,12 +25,15 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogDatabase implements AutoCloseable {
     public static final NameRules RULES = new NameRules(NameRules.Folding.LOWER, false);
 
+    public static final Set<String> FUNCTIONS = CatalogFunctions.METHODS.keySet();
+
     /** PostgreSQL's own objects have lower numbers. */
     private static final long FIRST_OID = 16_384;
 
     private final MemoryAccount memory;
     private final Connection owner;
     private final Connection reader;
+    private final TableShapes tables;
     private @Nullable CatalogRows loaded;
     private long loadedBytes;
 
@@ -46,11 +52,17 @@ public final class CatalogDatabase implements AutoCloseable {
                 setup.execute("CREATE ALIAS " + function.getKey() + " FOR '" + CatalogFunctions.class.getName() + "."
                         + function.getValue() + "'");
             }
+            setup.execute("CREATE SCHEMA flotilla");
+            for (Map.Entry<String, String> function : PgFunctions.METHODS.entrySet()) {
+                setup.execute("CREATE ALIAS flotilla." + function.getKey() + " DETERMINISTIC FOR '"
+                        + PgFunctions.class.getName() + "." + function.getValue() + "'");
+            }
             setup.execute("CREATE USER reader PASSWORD '" + password + "'; GRANT SELECT ON SCHEMA public TO reader");
             replace(
                     "pg_type",
                     WireType.all().stream().map(CatalogDatabase::typeRow).toList());
             reader = connect(url, "reader", password);
+            tables = new TableShapes(reader, RULES);
         } catch (SQLException | RuntimeException e) {
             owner.close();
             throw e;
@@ -69,6 +81,10 @@ public final class CatalogDatabase implements AutoCloseable {
                 type.isArray() ? 0 : other,
                 type.isArray() ? other : 0,
                 type.isArray() ? "pg_catalog.array_in" : "");
+    }
+
+    public TableShapes tables() {
+        return tables;
     }
 
     /** The connection for the queries of the client. */

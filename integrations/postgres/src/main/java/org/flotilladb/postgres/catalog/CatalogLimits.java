@@ -24,7 +24,8 @@ public final class CatalogLimits {
 
     private final Semaphore running = new Semaphore(MAX_RUNNING, true);
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    private final Workers timers;
+    /** Those of the port. */
+    public final Workers timers;
 
     public CatalogLimits(Workers timers) {
         this.timers = timers;

@@ -96,7 +96,7 @@ final class ClientPortal {
         return result.tag(count);
     }
 
-    private byte[][] encode(Object[] row, List<ResultColumn> columns, ZoneId zone) throws PgException {
+    private byte[][] encode(Object[] row, List<ResultColumn> columns, ZoneId zone) throws SQLException {
         byte[][] values = new byte[row.length][];
         for (int i = 0; i < row.length; i++) {
             WireType type = columns.get(i).type();

@@ -125,6 +125,7 @@ public final class ClientSession implements AutoCloseable {
     }
 
     private void ready() throws IOException, PgException {
+        planner.forgetCatalog();
         planner.settings.report(out);
         out.send('Z', new MessageBody().int8(transaction.status()));
         out.flush();

@@ -3,9 +3,7 @@ package org.flotilladb.postgres.session;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
-import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 import org.h2.api.ErrorCode;
 import org.h2.jdbc.JdbcException;
@@ -60,22 +58,5 @@ public final class ErrorTranslation {
         boolean isUnknownType = e.getErrorCode() == ErrorCode.UNKNOWN_DATA_TYPE_1;
         String message = String.valueOf(e instanceof JdbcException h2 ? h2.getOriginalMessage() : e.getMessage());
         return new PgException(isUnknownType ? "42704" : STATES.getOrDefault(state, state), message);
-    }
-
-    /** Explains a syntax error that comes from PostgreSQL's dialect. Returns other errors as they are. */
-    static SQLException withAlternative(SQLException e, TokenList tokens) {
-        if (e instanceof PgException
-                || !Set.of("42000", "42001", "22007", "HY004").contains(String.valueOf(e.getSQLState()))) {
-            return e;
-        }
-        for (int i = 0; i < tokens.size(); i++) {
-            String string = tokens.string(i);
-            if (string != null
-                    && string.chars().anyMatch(Character::isLetter)
-                    && (tokens.is(i - 1, "INTERVAL") || tokens.is(i + 1, "::", "INTERVAL"))) {
-                return PgException.unsupported("an interval with its unit in the string", "write INTERVAL '1' HOUR");
-            }
-        }
-        return e;
     }
 }

@@ -8,18 +8,21 @@ import java.sql.Statement;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.postgres.ScalarText;
+import org.flotilladb.engine.postgres.TimeText;
 import org.flotilladb.postgres.sql.NameRules;
-import org.flotilladb.postgres.value.TextFormat;
+import org.flotilladb.postgres.sql.TableShapes;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.MessageOutput;
 import org.flotilladb.postgres.wire.PgException;
@@ -36,6 +39,9 @@ final class PgSettings {
             "serializable", Connection.TRANSACTION_SERIALIZABLE);
 
     private static final int MAX_VALUE_CHARS = 1000;
+    /** A name in a search path. Without quotes it may have any character but a comma. */
+    private static final Pattern SCHEMA = Pattern.compile("\\G\\s*(?:\"((?:[^\"]|\"\")*+)\"|([^\",\\s]+))\\s*(?:,|$)");
+
     private static final Pattern DURATION = Pattern.compile("(\\d{1,10}) ?(ms|s|min|h|)");
 
     /** psql chooses its queries by the version, so it never changes. */
@@ -73,29 +79,51 @@ final class PgSettings {
             "in_hot_standby",
             "is_superuser");
 
+    /** The settings at some point of a transaction. */
+    record Snapshot(Map<String, String> values, Map<String, String> afterCommit) {}
+
     private final Connection connection;
+    private final TableShapes tables;
+    private final String user;
     private final NameRules rules;
     private final String database;
     private final Map<String, String> values = new HashMap<>();
     private final Map<String, String> atLogin;
 
-    /** The values to which the end of the transaction returns. */
+    /** The values that SET LOCAL hides until the commit. */
     private final Map<String, String> afterCommit = new HashMap<>();
 
-    private final Map<String, String> afterRollback = new HashMap<>();
+    /** Null until the transaction sets something. */
+    private @Nullable Snapshot afterRollback;
+
     private final Map<String, String> reported = new HashMap<>();
     private boolean hasChanged = true;
     private ZoneId zone = ZoneOffset.UTC;
     private List<String> searchPath = List.of();
 
-    PgSettings(Connection connection, NameRules rules, String database, Map<String, String> ofLogin)
+    /** The stored names of the schemas in the path.  */
+    private List<String> storedPath = List.of();
+
+    private boolean lacksSchemas;
+    private int statementTimeoutMs;
+
+    PgSettings(Connection connection, NameRules rules, TableShapes tables, String database, Map<String, String> ofLogin)
             throws SQLException {
         this.connection = connection;
         this.rules = rules;
+        this.tables = tables;
         this.database = database;
         CONFIRMED.forEach((name, meaning) -> values.put(name, meaning.get(0)));
         searchPath = List.of(rules.shown(connection.getSchema(), Set.of()));
-        values.put("search_path", String.join("", searchPath));
+        values.put("search_path", inPath(searchPath.getFirst()));
+        try (Statement query = connection.createStatement();
+                ResultSet row = query.executeQuery("SELECT CURRENT_USER, LOCK_TIMEOUT()")) {
+            row.next();
+            user = row.getString(1).equals(row.getString(1).toUpperCase(Locale.ROOT))
+                    ? NameRules.lower(row.getString(1))
+                    : row.getString(1);
+            values.put("lock_timeout", duration(row.getInt(2)));
+        }
         values.putAll(Map.of(
                 "application_name",
                 "",
@@ -122,6 +150,7 @@ final class PgSettings {
     String get(String name) throws PgException {
         String value = switch (name) {
             case "current_database" -> database;
+            case "current_user" -> user;
             case "current_schema" -> searchPath.get(0);
             default -> values.getOrDefault(name, FIXED.get(name));
         };
@@ -151,14 +180,30 @@ final class PgSettings {
         return searchPath;
     }
 
+    List<String> storedPath() {
+        return storedPath;
+    }
+
+    /** 0 for none. */
+    int statementTimeoutMs() {
+        return statementTimeoutMs;
+    }
+
+    /** A schema of the path counts from the moment at which it is created. */
+    void findNewSchemas() throws SQLException {
+        if (lacksSchemas) {
+            applySearchPath(get("search_path"));
+        }
+    }
+
     /**
      * @param value null for that of the login
      * @param isLocal whether it ends with the transaction
      */
     void set(String name, @Nullable String value, boolean isLocal) throws SQLException {
         String before = get(name);
+        afterRollback = afterRollback != null ? afterRollback : snapshot();
         apply(name, value == null ? atLogin.getOrDefault(name, "") : value);
-        afterRollback.putIfAbsent(name, before);
         if (isLocal) {
             afterCommit.putIfAbsent(name, before);
         } else {
@@ -166,15 +211,32 @@ final class PgSettings {
         }
     }
 
-    void transactionEnded(boolean hasCommitted) throws SQLException {
-        if (afterRollback.isEmpty()) {
-            return;
-        }
-        Map<String, String> earlier = Map.copyOf(hasCommitted ? afterCommit : afterRollback);
+    Snapshot snapshot() {
+        return new Snapshot(Map.copyOf(values), Map.copyOf(afterCommit));
+    }
+
+    /** If a schema is gone by now, only the end of the connection keeps the session from using that of another tenant. */
+    void restore(Snapshot earlier) throws SQLException {
         afterCommit.clear();
-        afterRollback.clear();
-        for (Map.Entry<String, String> each : earlier.entrySet()) {
-            apply(each.getKey(), each.getValue());
+        afterCommit.putAll(earlier.afterCommit());
+        for (Map.Entry<String, String> each : earlier.values().entrySet()) {
+            try {
+                if (!each.getValue().equals(values.get(each.getKey()))) {
+                    apply(each.getKey(), each.getValue());
+                }
+            } catch (SQLException e) {
+                throw PgException.fatal(
+                        "08006",
+                        "the setting " + each.getKey() + " cannot be restored: connect again. " + e.getMessage());
+            }
+        }
+    }
+
+    void transactionEnded(boolean hasCommitted) throws SQLException {
+        Snapshot atBegin = afterRollback;
+        afterRollback = null;
+        if (atBegin != null) {
+            restore(new Snapshot(hasCommitted ? Map.copyOf(afterCommit) : atBegin.values(), Map.of()));
         }
     }
 
@@ -199,8 +261,17 @@ final class PgSettings {
                         case "application_name", "client_min_messages" -> value;
                         case "timezone" -> applyZone(value.strip());
                         case "search_path" -> applySearchPath(value);
-                        case "statement_timeout" -> applyTimeout(word);
-                        case READ_ONLY -> TextFormat.flag(word) ? "on" : "off";
+                        case "statement_timeout" -> {
+                            statementTimeoutMs = milliseconds(word);
+                            yield duration(statementTimeoutMs);
+                        }
+                        case "lock_timeout" -> {
+                            // For H2, 0 means not to wait.
+                            int timeoutMs = milliseconds(word);
+                            run("SET LOCK_TIMEOUT " + (timeoutMs == 0 ? Integer.MAX_VALUE : timeoutMs));
+                            yield duration(timeoutMs);
+                        }
+                        case READ_ONLY -> ScalarText.flag(word) ? "on" : "off";
                         case ISOLATION -> {
                             require(LEVELS.containsKey(word));
                             yield word;
@@ -243,10 +314,7 @@ final class PgSettings {
                     ? "UTC"
                     : "GMT" + ZoneOffset.ofTotalSeconds(-minutes * 60).getId();
         } else {
-            name = ZoneId.getAvailableZoneIds().stream()
-                    .filter(text::equalsIgnoreCase)
-                    .findFirst()
-                    .orElseThrow(IllegalArgumentException::new);
+            name = Optional.ofNullable(TimeText.zoneName(text)).orElseThrow(IllegalArgumentException::new);
             wanted = ZoneId.of(name);
         }
         run("SET TIME ZONE '" + wanted.getId() + "'");
@@ -254,37 +322,63 @@ final class PgSettings {
         return name;
     }
 
-    private String applyTimeout(String text) throws SQLException {
+    private static int milliseconds(String text) {
         Matcher duration = DURATION.matcher(text);
         require(duration.matches());
         long unitMs = Map.of("s", 1000L, "min", 60_000L, "h", 3_600_000L).getOrDefault(duration.group(2), 1L);
-        int timeoutMs = Math.toIntExact(Long.parseLong(duration.group(1)) * unitMs);
-        run("SET QUERY_TIMEOUT " + timeoutMs);
-        return timeoutMs == 0 ? "0" : timeoutMs + "ms";
+        return Math.toIntExact(Long.parseLong(duration.group(1)) * unitMs);
+    }
+
+    /** In the largest unit that divides it. */
+    private static String duration(int ms) {
+        return ms == 0
+                ? "0"
+                : ms % 3_600_000 == 0
+                        ? ms / 3_600_000 + "h"
+                        : ms % 60_000 == 0 ? ms / 60_000 + "min" : ms % 1000 == 0 ? ms / 1000 + "s" : ms + "ms";
+    }
+
+    /** The text of one name in a search path. */
+    static String inPath(String name) {
+        return name.matches("[a-z_][a-z0-9_]*") ? name : NameRules.quoted(name);
     }
 
     /** As in PostgreSQL, a schema that does not exist is skipped. */
     private String applySearchPath(String text) throws SQLException {
-        Set<String> existing = new HashSet<>();
-        try (ResultSet schemas = connection.getMetaData().getSchemas()) {
-            while (schemas.next()) {
-                existing.add(schemas.getString(1));
+        Set<String> existing = tables.schemas();
+        List<String> path = new ArrayList<>();
+        boolean lacksSome = false;
+        int end = 0;
+        for (Matcher part = SCHEMA.matcher(text); part.find(); end = part.end()) {
+            String written =
+                    part.group(1) != null ? part.group(1).replace("\"\"", "\"") : NameRules.lower(part.group(2));
+            String name = written.equals("$user") ? user : written;
+            List<String> found = existing.stream()
+                    .filter(each ->
+                            each.equals(name) || rules.shown(each, Set.of()).equals(name))
+                    .toList();
+            if (found.size() > 1) {
+                throw PgException.unsupported(
+                        "a search_path with one of the schemas " + found,
+                        "rename one, or qualify the names of the tables");
             }
+            lacksSome |= found.isEmpty() && !name.startsWith("pg_");
+            path.addAll(name.startsWith("pg_") ? List.of() : found);
         }
-        List<String> path = SqlToken.code(text).stream()
-                .filter(SqlToken::isName)
-                .map(rules::stored)
-                .map(name -> existing.contains(name) ? name : NameRules.otherCase(name))
-                .filter(existing::contains)
-                .toList();
+        require(end == text.length());
         if (path.isEmpty()) {
             throw new PgException(
                     "3F000",
                     "the search_path " + PgException.quote(text) + " names no schema that exists: \\dn lists them");
         }
-        run("SET SCHEMA " + NameRules.quoted(path.get(0)));
-        run("SET SCHEMA_SEARCH_PATH " + path.stream().map(NameRules::quoted).collect(Collectors.joining(", ")));
-        searchPath = path.stream().map(name -> rules.shown(name, existing)).toList();
+        if (!path.equals(storedPath)) {
+            run("SET SCHEMA " + NameRules.quoted(path.getFirst()));
+            run("SET SCHEMA_SEARCH_PATH " + path.stream().map(NameRules::quoted).collect(Collectors.joining(", ")));
+            storedPath = path;
+            searchPath = path.stream().map(name -> rules.shown(name, existing)).toList();
+            tables.forget();
+        }
+        lacksSchemas = lacksSome;
         return text;
     }
 

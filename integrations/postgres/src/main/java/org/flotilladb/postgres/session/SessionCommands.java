@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.sql.NameRules;
+import org.flotilladb.postgres.sql.TableShapes;
 import org.flotilladb.postgres.sql.TypedSql;
 import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.wire.MessageOutput;
@@ -37,6 +38,7 @@ final class SessionCommands {
     private final PgSettings settings;
     private final SessionObjects objects;
     private final MessageOutput out;
+    private final TableShapes tables;
 
     private interface Action {
         StatementPlan.Outcome run() throws SQLException, IOException;
@@ -59,7 +61,13 @@ final class SessionCommands {
     private record Modes(
             @Nullable String isolation, @Nullable Boolean readOnly) {}
 
-    SessionCommands(TransactionBlock transaction, PgSettings settings, SessionObjects objects, MessageOutput out) {
+    SessionCommands(
+            TransactionBlock transaction,
+            PgSettings settings,
+            SessionObjects objects,
+            MessageOutput out,
+            TableShapes tables) {
+        this.tables = tables;
         this.transaction = transaction;
         this.settings = settings;
         this.objects = objects;
@@ -94,7 +102,8 @@ final class SessionCommands {
                 in.is(in.size() - 1, "ALL")
                         ? withName("", "DEALLOCATE ALL", name -> objects.closeStatements())
                         : withName(lastName(in, 1, "PREPARE"), verb, objects::deallocate);
-            case "DISCARD" -> withName(lastName(in, 1, "ALL"), "DISCARD ALL", this::discard);
+            case "DISCARD" ->
+                withName(lastName(in, 1, "ALL"), "DISCARD " + in.at(1).upper(), this::discard);
             case "RESET" -> withName(settingName(in), verb, this::reset);
             case "SET" -> set(in);
             case "SHOW" -> show(in);
@@ -135,7 +144,7 @@ final class SessionCommands {
             if (transaction.status() == 'I') {
                 out.warning("25P01", "there is no transaction in progress");
             }
-            return done(transaction.end(commits) ? "COMMIT" : "ROLLBACK");
+            return done(transaction.finish(commits) ? "COMMIT" : "ROLLBACK");
         });
     }
 
@@ -147,11 +156,16 @@ final class SessionCommands {
     }
 
     private void discard(String what) throws SQLException {
-        if (!what.equals("all")) {
+        if (!Set.of("all", "temp", "temporary").contains(what)) {
             throw PgException.unsupported("DISCARD " + what, "use DISCARD ALL");
+        } else if (transaction.status() != 'I' || transaction.hasBegun()) {
+            throw new PgException("25001", "DISCARD cannot run in a transaction: end that first");
         }
-        objects.closeStatements();
-        reset(what);
+        tables.dropTemporaryTables();
+        if (what.equals("all")) {
+            objects.closeStatements();
+            reset(what);
+        }
     }
 
     private void reset(String name) throws SQLException {
@@ -231,11 +245,11 @@ final class SessionCommands {
         StringBuilder value = new StringBuilder();
         for (int i = start; i < in.size(); i++) {
             String string = in.string(i);
-            value.append(
-                            string != null
-                                    ? string
-                                    : hasNames ? in.at(i).text() : in.at(i).unquoted())
-                    .append(in.is(i, ",") ? " " : "");
+            String text = string != null
+                    ? string
+                    : hasNames ? NameRules.written(in.at(i)) : in.at(i).unquoted();
+            // In a search path, a string is one name.
+            value.append(in.is(i, ",") ? ", " : hasNames ? PgSettings.inPath(text) : text);
         }
         return value.toString();
     }

@@ -4,18 +4,23 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.ZoneId;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.threads.Workers;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.catalog.CatalogDatabase;
 import org.flotilladb.postgres.catalog.CatalogLimits;
 import org.flotilladb.postgres.catalog.CatalogQuery;
-import org.flotilladb.postgres.sql.ColumnNames;
-import org.flotilladb.postgres.sql.DescribedSql;
+import org.flotilladb.postgres.sql.ClientText;
 import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.sql.StatementKind;
+import org.flotilladb.postgres.sql.Surroundings;
+import org.flotilladb.postgres.sql.TableShapes;
 import org.flotilladb.postgres.sql.TypedSql;
 import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.wire.MemoryAccount;
@@ -32,6 +37,8 @@ final class StatementPlanner implements AutoCloseable {
     /** A guess for the rows that the driver keeps on the heap. It has the others in a file. */
     private static final long RESULT_BYTES = 1 << 20;
 
+    private static final long REPEAT_CANCEL_NS = 50_000_000;
+
     final NameRules rules;
     final PgSettings settings;
     final TransactionBlock transaction;
@@ -42,6 +49,8 @@ final class StatementPlanner implements AutoCloseable {
     private final MessageOutput out;
     private final CatalogLimits catalogLimits;
     private final SessionCommands commands;
+    private final TableShapes tables;
+    private boolean hasCheckedPath;
     private @Nullable CatalogDatabase catalog;
     private volatile @Nullable Statement running;
     private volatile boolean isCancelled;
@@ -53,10 +62,11 @@ final class StatementPlanner implements AutoCloseable {
         this.out = out;
         this.catalogLimits = catalogLimits;
         rules = NameRules.of(login.connection());
-        settings = new PgSettings(login.connection(), rules, login.database(), login.settings());
+        tables = new TableShapes(login.connection(), rules);
+        settings = new PgSettings(login.connection(), rules, tables, login.database(), login.settings());
         transaction = new TransactionBlock(login.connection(), settings);
         objects = new SessionObjects(memory);
-        commands = new SessionCommands(transaction, settings, objects, out);
+        commands = new SessionCommands(transaction, settings, objects, out, tables);
     }
 
     StatementPlan plan(TokenList tokens, List<Integer> declaredOids) throws SQLException {
@@ -69,21 +79,35 @@ final class StatementPlanner implements AutoCloseable {
         }
         CatalogQuery query = StatementKind.of(tokens) == StatementKind.QUERY ? CatalogQuery.of(tokens) : null;
         if (query != null && query.hasNoRows()) {
-            return SessionCommands.withoutRows(ColumnNames.of(tokens, rules));
+            return SessionCommands.withoutRows(List.of());
         }
         if (query != null) {
             TokenList rewritten = query.rewritten();
             catalog = catalog != null ? catalog : new CatalogDatabase(memory);
-            DescribedSql described =
-                    DescribedSql.of(rewritten, declaredOids, catalog.reader(), CatalogDatabase.RULES, memory);
-            return new CatalogPlan(catalog, described, query.isConstant());
+            return new CatalogPlan(catalog, rewritten, declaredOids, query.isConstant());
         }
         login.checkRights();
-        try {
-            return new DatabasePlan(tokens, DescribedSql.of(tokens, declaredOids, login.connection(), rules, memory));
-        } catch (SQLException e) {
-            throw ErrorTranslation.withAlternative(e, tokens);
+        return new DatabasePlan(tokens, declaredOids);
+    }
+
+    /** Called whenever the client waits, and after its DDL. It may then know of a change to the catalog. */
+    void forgetCatalog() {
+        tables.forget();
+        hasCheckedPath = false;
+    }
+
+    private Surroundings surroundings(TableShapes shapes, ZoneId zoneOfLiterals) throws SQLException {
+        if (!hasCheckedPath) {
+            settings.findNewSchemas();
+            hasCheckedPath = true;
         }
+        return new Surroundings(
+                shapes,
+                settings.zone(),
+                zoneOfLiterals,
+                commands::setting,
+                memory,
+                shapes == tables ? Set.of() : CatalogDatabase.FUNCTIONS);
     }
 
     /** A request to cancel applies only to the message that is being handled. */
@@ -98,10 +122,14 @@ final class StatementPlanner implements AutoCloseable {
 
     void repeatCancellation() {
         Statement statement = running;
+        if (statement != null && isCancelled) {
+            cancel(statement);
+        }
+    }
+
+    private static void cancel(Statement statement) {
         try {
-            if (statement != null && isCancelled) {
-                statement.cancel();
-            }
+            statement.cancel();
         } catch (SQLException e) {
             LOG.debug("Not cancelling a statement: it has ended", e);
         }
@@ -135,37 +163,77 @@ final class StatementPlanner implements AutoCloseable {
     /** A statement that runs over JDBC. Each open result has a prepared statement of its own, because another run would close it. */
     private abstract class JdbcPlan implements StatementPlan {
         private final Connection connection;
-        private final DescribedSql described;
+        private final TableShapes shapes;
+        private final String written;
+        private final ZoneId zoneOfLiterals = settings.zone();
         private final String tag;
         private final boolean hasCount;
+        private TypedSql sql;
+        private List<String> path;
         private @Nullable PreparedStatement idle;
         private boolean isReleased;
 
-        JdbcPlan(Connection connection, DescribedSql described, String tag, boolean hasCount) {
+        JdbcPlan(Connection connection, TableShapes shapes, TokenList tokens, List<Integer> declaredOids)
+                throws SQLException {
             this.connection = connection;
-            this.described = described;
-            this.tag = tag;
-            this.hasCount = hasCount;
+            this.shapes = shapes;
+            written = tokens.text();
+            tag = StatementKind.tag(tokens);
+            hasCount = StatementKind.of(tokens) == StatementKind.CHANGE;
+            sql = TypedSql.of(tokens, declaredOids, surroundings(shapes, zoneOfLiterals));
+            path = settings.storedPath();
         }
 
         @Override
         public TypedSql sql() {
-            return described.sql();
+            return sql;
         }
 
         @Override
         public @Nullable List<ResultColumn> columns() {
-            return described.columns();
+            return sql.columns();
+        }
+
+        /** As in PostgreSQL, a prepared statement follows DDL and the search path, as long as its result keeps its form. */
+        private void translateAgainIfStale() throws SQLException {
+            Surroundings now = surroundings(shapes, zoneOfLiterals);
+            if (path.equals(settings.storedPath()) && sql.isCurrent(now)) {
+                return;
+            }
+            TypedSql fresh =
+                    TypedSql.of(ClientText.split(written, rules, memory).getFirst(), sql.parameterOids(), now);
+            if (!fresh.replaces(sql)) {
+                throw new PgException("0A000", PgException.STALE_PLAN);
+            }
+            sql = fresh;
+            path = settings.storedPath();
+            discard(idle);
+            idle = null;
+        }
+
+        /** H2's own timeout would not end the wait for a lock. */
+        private Workers.@Nullable Task startTimeout(PreparedStatement statement) {
+            int timeoutMs = settings.statementTimeoutMs();
+            return timeoutMs == 0
+                    ? null
+                    : catalogLimits.timers.repeat(TimeUnit.MILLISECONDS.toNanos(timeoutMs), () -> {
+                        if (Objects.equals(running, statement)) {
+                            StatementPlanner.cancel(statement);
+                        }
+                        return REPEAT_CANCEL_NS;
+                    });
         }
 
         /** Returns an estimate for the memory of the result. */
         abstract long execute(PreparedStatement statement) throws SQLException;
 
         final Outcome runPrepared(List<@Nullable Object> parameters) throws SQLException {
-            PreparedStatement statement = idle != null ? idle : connection.prepareStatement(sql().text());
+            translateAgainIfStale();
+            PreparedStatement statement = idle != null ? idle : connection.prepareStatement(sql.text());
             idle = null;
+            Workers.Task timeout = startTimeout(statement);
             try {
-                sql().bind(statement, parameters, settings.zone(), commands::setting);
+                sql.bind(statement, parameters);
                 running = statement;
                 checkNotCancelled();
                 long sizeBytes = execute(statement);
@@ -174,19 +242,22 @@ final class StatementPlanner implements AutoCloseable {
                     return new JdbcRows(statement, columns, sizeBytes);
                 }
                 String text = hasCount ? tag + " " + statement.getLargeUpdateCount() : tag;
-                giveBack(statement);
+                giveBack(statement, sql);
                 return rows -> text;
             } catch (SQLException | RuntimeException e) {
                 discard(statement);
                 throw e;
             } finally {
                 running = null;
+                if (timeout != null) {
+                    timeout.cancel();
+                }
             }
         }
 
-        private void giveBack(PreparedStatement statement) {
+        private void giveBack(PreparedStatement statement, TypedSql prepared) {
             try {
-                if (idle == null && !isReleased) {
+                if (idle == null && !isReleased && prepared.equals(sql)) {
                     // The account no longer covers the values.
                     statement.clearParameters();
                     idle = statement;
@@ -208,6 +279,7 @@ final class StatementPlanner implements AutoCloseable {
         private final class JdbcRows implements Outcome {
             private final PreparedStatement statement;
             private final ResultSet rows;
+            private final TypedSql prepared = sql;
             private final List<ResultColumn> columns;
             private final long sizeBytes;
 
@@ -216,14 +288,7 @@ final class StatementPlanner implements AutoCloseable {
                 this.columns = columns;
                 this.sizeBytes = sizeBytes;
                 rows = statement.getResultSet();
-                ResultSetMetaData shape = rows.getMetaData();
-                boolean isSame = shape.getColumnCount() == columns.size();
-                for (int i = 0; isSame && i < columns.size(); i++) {
-                    isSame = columns.get(i).describes(shape, i + 1);
-                }
-                if (!isSame) {
-                    throw new PgException("0A000", PgException.STALE_PLAN);
-                }
+                sql.checkResult(rows.getMetaData());
             }
 
             @Override
@@ -251,7 +316,7 @@ final class StatementPlanner implements AutoCloseable {
             @Override
             public void close() {
                 discard(rows);
-                giveBack(statement);
+                giveBack(statement, prepared);
             }
         }
     }
@@ -259,21 +324,19 @@ final class StatementPlanner implements AutoCloseable {
     private final class DatabasePlan extends JdbcPlan {
         private final boolean onlyReads;
         private final boolean mayCommit;
+        private final boolean truncates;
 
         /** An error while its rows are sent must still undo its changes. */
         private final boolean needsTransaction;
 
-        DatabasePlan(TokenList tokens, DescribedSql described) {
-            super(
-                    login.connection(),
-                    described,
-                    StatementKind.tag(tokens),
-                    StatementKind.of(tokens) == StatementKind.CHANGE);
+        DatabasePlan(TokenList tokens, List<Integer> declaredOids) throws SQLException {
+            super(login.connection(), tables, tokens, declaredOids);
+            truncates = tokens.is(0, "TRUNCATE");
             boolean isDefinition = StatementKind.of(tokens) == StatementKind.DEFINITION;
-            mayCommit = isDefinition && !tokens.is(0, "SET", "@") && !tokens.is(0, "SET", "LOCK_TIMEOUT");
+            mayCommit = isDefinition && !tokens.is(0, "SET", "@");
             onlyReads = StatementKind.onlyReads(tokens)
                     || (isDefinition && !mayCommit && !StatementKind.changesRows(tokens));
-            needsTransaction = described.columns() != null && StatementKind.changesRows(tokens);
+            needsTransaction = columns() != null && StatementKind.changesRows(tokens);
         }
 
         @Override
@@ -283,12 +346,23 @@ final class StatementPlanner implements AutoCloseable {
                         "25006", "the transaction is read-only: run this statement in one that may write");
             }
             login.checkRights();
-            if (mayCommit && (transaction.hasBegun() || transaction.status() == 'T')) {
-                out.warning("01000", "DDL commits the open transaction, and a rollback undoes neither");
-                transaction.definitionRan();
+            if (truncates && transaction.status() == 'T') {
+                throw PgException.unsupported("TRUNCATE in a transaction", "use DELETE, which a rollback undoes");
+            } else if (mayCommit && (transaction.hasBegun() || transaction.status() == 'T')) {
+                transaction.beforeDefinition();
+                out.warning("01000", "DDL commits at once, and a rollback does not undo it");
             }
             transaction.beforeStatement(isAlone && !needsTransaction);
-            return runPrepared(parameters);
+            if (!mayCommit) {
+                if (!onlyReads) {
+                    transaction.beforeWrite();
+                }
+                return runPrepared(parameters);
+            }
+            Outcome outcome = runPrepared(parameters);
+            transaction.definitionRan();
+            forgetCatalog();
+            return outcome;
         }
 
         @Override
@@ -302,8 +376,9 @@ final class StatementPlanner implements AutoCloseable {
         private final CatalogDatabase database;
         private final boolean isConstant;
 
-        CatalogPlan(CatalogDatabase database, DescribedSql described, boolean isConstant) {
-            super(database.reader(), described, "SELECT", false);
+        CatalogPlan(CatalogDatabase database, TokenList tokens, List<Integer> declaredOids, boolean isConstant)
+                throws SQLException {
+            super(database.reader(), database.tables(), tokens, declaredOids);
             this.database = database;
             this.isConstant = isConstant;
         }

@@ -26,7 +26,7 @@ final class TransactionBlock {
         FAILED
     }
 
-    private record NamedSavepoint(String name, Savepoint point) {}
+    private record NamedSavepoint(String name, Savepoint point, PgSettings.Snapshot settings, boolean isReadOnly) {}
 
     private final Connection connection;
     private final PgSettings settings;
@@ -35,6 +35,12 @@ final class TransactionBlock {
 
     /** Whether the database has run a statement of the open transaction. */
     private boolean hasBegun;
+
+    /** Whether such a statement may have written or locked rows. */
+    private boolean hasWritten;
+
+    /** Whether DDL has run since BEGIN. */
+    private boolean hasDefined;
 
     /** Null for the default of the session. */
     private @Nullable String isolation;
@@ -136,6 +142,8 @@ final class TransactionBlock {
             boolean rollsBack = hasBegun && !hasCommitted;
             state = State.IDLE;
             hasBegun = false;
+            hasWritten = false;
+            hasDefined = false;
             isolation = null;
             readOnly = null;
             savepoints.clear();
@@ -177,14 +185,40 @@ final class TransactionBlock {
         // After a conflict or the loss of a node, the database has also undone the writes before the savepoints.
         if (savepoints.isEmpty() || sqlState.startsWith("40") || sqlState.startsWith("08")) {
             // Nothing can save the transaction, so others need not wait for its locks.
+            boolean keepsDefinition = hasDefined;
             end(false);
+            hasDefined = keepsDefinition;
         }
         state = State.FAILED;
     }
 
-    /** DDL has committed the transaction of the database, which had the savepoints. */
-    void definitionRan() {
+    void beforeWrite() {
+        hasWritten = hasBegun;
+    }
+
+    /** DDL commits the transaction of the database, which has the savepoints. */
+    void beforeDefinition() throws PgException {
+        if (hasWritten) {
+            throw new PgException(
+                    "25001",
+                    "DDL would commit the rows that this transaction has written or locked: commit them first");
+        }
         savepoints.clear();
+    }
+
+    void definitionRan() {
+        hasDefined = state == State.EXPLICIT;
+    }
+
+    /** For COMMIT and ROLLBACK. Returns whether it has committed. */
+    boolean finish(boolean commits) throws SQLException {
+        boolean keepsDefinition = hasDefined;
+        boolean hasCommitted = end(commits);
+        if (keepsDefinition && !hasCommitted) {
+            throw PgException.unsupported(
+                    "to roll back DDL", "the transaction has ended and its rows are undone, but undo its DDL yourself");
+        }
+        return hasCommitted;
     }
 
     void savepoint(String name) throws SQLException {
@@ -196,7 +230,8 @@ final class TransactionBlock {
         }
         beforeStatement(false);
         // H2 forgets no name before the end of the transaction, so the names repeat.
-        savepoints.add(new NamedSavepoint(name, connection.setSavepoint("PORT_" + savepoints.size())));
+        savepoints.add(new NamedSavepoint(
+                name, connection.setSavepoint("PORT_" + savepoints.size()), settings.snapshot(), isReadOnly()));
     }
 
     void release(String name) throws PgException {
@@ -206,6 +241,8 @@ final class TransactionBlock {
     void rollBackTo(String name) throws SQLException {
         int index = indexOf(name);
         connection.rollback(savepoints.get(index).point());
+        settings.restore(savepoints.get(index).settings());
+        readOnly = savepoints.get(index).isReadOnly();
         savepoints.subList(index + 1, savepoints.size()).clear();
         state = State.EXPLICIT;
     }

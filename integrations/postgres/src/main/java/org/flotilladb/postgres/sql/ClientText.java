@@ -21,6 +21,11 @@ public final class ClientText {
 
     /** Splits a text at its semicolons, and omits empty statements. */
     public static List<TokenList> split(String sql, NameRules rules, MemoryAccount memory) throws PgException {
+        // The tokens would end where an open comment begins, and a DELETE could lose its WHERE.
+        Optional<String> problem = SqlScanner.unclosed(sql, 1);
+        if (problem.isPresent()) {
+            throw new PgException("42601", "syntax error: " + problem.get());
+        }
         List<TokenList> statements = new ArrayList<>();
         List<SqlToken> tokens = new ArrayList<>();
         for (SqlToken token : TokenList.read(sql, rules.hasBrackets())) {
@@ -34,7 +39,7 @@ public final class ClientText {
                     && token.text().startsWith("'")) {
                 tokens.set(tokens.size() - 1, TokenList.added(SqlToken.Kind.STRING, unescaped(token.text())));
             } else {
-                tokens.add(closed(token));
+                tokens.add(token);
             }
         }
         add(tokens, statements);
@@ -52,18 +57,6 @@ public final class ClientText {
         }
     }
 
-    /** The rewriting must not close what the client has left open. */
-    private static SqlToken closed(SqlToken token) throws PgException {
-        if (token.kind() == SqlToken.Kind.STRING || token.kind() == SqlToken.Kind.QUOTED_NAME) {
-            Optional<String> problem = SqlScanner.unclosed(token.text(), 1);
-            if (problem.isPresent()) {
-                throw new PgException(
-                        "42601", "syntax error: " + PgException.quote(token.text()) + " lacks its closing quote");
-            }
-        }
-        return token;
-    }
-
     /** H2 would keep most escapes of {@code E'...'} as they are. An escaped quote would even end the string there. */
     private static String unescaped(String literal) throws PgException {
         StringBuilder plain = new StringBuilder();
@@ -79,6 +72,6 @@ public final class ClientText {
             }
             plain.append(c);
         }
-        return closed(TokenList.added(SqlToken.Kind.STRING, plain.toString())).text();
+        return plain.toString();
     }
 }

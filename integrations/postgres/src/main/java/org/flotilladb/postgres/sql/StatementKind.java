@@ -8,7 +8,7 @@ import org.flotilladb.engine.TokenList;
 public enum StatementKind {
     /** Returns rows. It may also write, see {@link #changesRows}. */
     QUERY,
-    /** Changes rows, and returns their count. */
+    /** RowChanges rows, and returns their count. */
     CHANGE,
     /** Calls a function, which may have any effect. */
     CALL,

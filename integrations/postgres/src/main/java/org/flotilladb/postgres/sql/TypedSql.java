@@ -1,259 +1,244 @@
 package org.flotilladb.postgres.sql;
 
-import java.math.BigDecimal;
-import java.sql.Connection;
-import java.sql.ParameterMetaData;
+import org.flotilladb.engine.postgres.PgFunctions;
+
 import java.sql.PreparedStatement;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.Types;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.TokenList;
+import org.flotilladb.engine.postgres.PgInterval;
+import org.flotilladb.engine.postgres.TimeText;
 import org.flotilladb.postgres.value.BinaryFormat;
-import org.flotilladb.postgres.value.PgType;
+import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.value.TextFormat;
-import org.flotilladb.postgres.value.TimeText;
 import org.flotilladb.postgres.value.WireType;
 import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.PgException;
+import org.h2.value.ValueJson;
 import org.jspecify.annotations.Nullable;
 
-/** The text of a statement for JDBC, with the types and sources of its parameters. Immutable. */
+/** The translation of a client's statement, with the types of its parameters and its columns. Immutable. */
 public final class TypedSql {
-    /** What a client declares for a parameter whose type the server should find. */
-    private static final Set<Integer> UNDECLARED_OIDS = Set.of(0, 705);
-
-    /**
-     * A parameter of the client.
-     *
-     * @param described the type in which the client sends it; null if unknown
-     * @param bound the type in which JDBC gets it. It differs for a string that stands for JSON, for example
-     */
-    private record Parameter(
-            @Nullable WireType described, @Nullable WireType bound) {}
-
-    /** A parameter of JDBC: one of the client, counted from 0, or else a string of the statement, or else a setting. */
-    private record Source(int parameter, @Nullable WireType stringType, String text) {}
-
-    /** Returns the present value of a setting. */
-    public interface SettingReader {
-        String get(String name) throws SQLException;
-    }
-
-    private final List<Parameter> parameters = new ArrayList<>();
-    private final Map<Source, Integer> sources = new LinkedHashMap<>();
-    private final BitSet riskyParameters = new BitSet();
-
-    /** The parameters beside a column of the type REAL. */
-    private final BitSet realParameters = new BitSet();
-
     private final String text;
+    private final Parameters parameters;
+    private final @Nullable List<ResultColumn> columns;
+
+    /** What the translation has read. */
+    private final Map<List<String>, TableShapes.Shape> tables;
+
+    private final Map<String, String> settings;
+    private final ZoneId zone;
+    private final boolean suitsAnyTypes;
+
+    private TypedSql(String text, Translating from, @Nullable List<ResultColumn> columns) {
+        this.text = text;
+        this.columns = columns;
+        parameters = from.parameters;
+        tables = from.tables;
+        settings = from.settings;
+        zone = from.surroundings.zone();
+        suitsAnyTypes = from.suitsAnyTypes;
+    }
 
     /**
+     * Translates the statement, but does not run it.
+     *
      * @param declaredOids the types that the client has declared for the first parameters
-     * @param unknownIsText whether to cast the parameters of unknown types. H2 needs that only where it cannot infer a type either
      */
-    TypedSql(TokenList tokens, List<Integer> declaredOids, ValueSlots slots, boolean unknownIsText) throws PgException {
-        Map<Integer, WireType> expected = new HashMap<>();
-        int count = declaredOids.size();
-        for (int i = 0; i < tokens.size(); i++) {
-            if (isOfClient(tokens.at(i))) {
-                int index = index(tokens.at(i));
-                count = Math.max(count, index + 1);
-                WireType type = slots.typeAt(i);
-                if (type != null
-                        && expected.putIfAbsent(index, type) != null
-                        && ValueSlots.isMisread(type) != ValueSlots.isMisread(expected.get(index))) {
-                    throw new PgException(
-                            "42P08", "the places of $" + (index + 1) + " expect different types: use two parameters");
-                }
+    public static TypedSql of(TokenList tokens, List<Integer> declaredOids, Surroundings surroundings)
+            throws SQLException {
+        Translating to = new Translating(tokens, new Parameters(declaredOids), surroundings);
+        String explain = to.accept("EXPLAIN") ? "EXPLAIN" + to.copy("ANALYZE") + to.copy("PLAN", "FOR") + " " : "";
+        StatementKind kind = StatementKind.of(tokens.part(to.at, tokens.size()));
+        List<Term> terms = null;
+        String sql;
+        if (kind == StatementKind.CHANGE) {
+            RowChanges changes = new RowChanges(to, new Scope(null));
+            sql = changes.read();
+            terms = changes.returned();
+        } else if (kind == StatementKind.QUERY && !to.is("SHOW")) {
+            Query query = to.queries.read(new Scope(null));
+            terms = new ArrayList<>();
+            for (Term column : query.columns()) {
+                terms.add(to.casts.closed(column));
             }
+            sql = withWildcard(query, to);
+        } else if (to.accept("CALL")) {
+            sql = "CALL " + to.casts.foreign(to.expressions.read(new Scope(null)));
+        } else {
+            sql = new Definitions(to).read();
         }
-        for (int i = 0; i < count; i++) {
-            parameters.add(parameter(i < declaredOids.size() ? declaredOids.get(i) : 0, expected.get(i)));
-            realParameters.set(i, WireType.of(PgType.FLOAT4).equals(expected.get(i)));
+        if (to.at < tokens.size()) {
+            throw to.syntaxError();
         }
-        List<SqlToken> out = tokens.copy();
-        for (int i = 0; i < tokens.size(); i++) {
-            if (slots.isRisky(i) && isOfClient(tokens.at(i))) {
-                riskyParameters.set(index(tokens.at(i)));
-            } else if (slots.isRisky(i)
-                    && ValueSlots.looksStructured(Objects.requireNonNullElse(tokens.string(i), ""))) {
-                throw needsCast(PgException.quote(tokens.at(i).text()));
+        to.suitsAnyTypes &= kind == StatementKind.QUERY;
+        boolean hasOwnResult = !explain.isEmpty() || (terms == null && kind != StatementKind.CHANGE);
+        return new TypedSql(
+                explain + sql,
+                to,
+                hasOwnResult ? described(explain + sql, null, to) : terms == null ? null : columns(sql, terms, to));
+    }
+
+    /** The result of {@code SELECT * FROM t} shows by itself that the table has changed. */
+    private static String withWildcard(Query query, Translating to) throws SQLException {
+        boolean isWholeTable = to.suitsAnyTypes
+                && to.in.is(0, "SELECT", "*", "FROM")
+                && to.tables.size() == 1
+                && query.columns().size()
+                        == to.tables.values().iterator().next().columns().size()
+                && !to.in.has("USING")
+                && !to.in.has("ORDER");
+        to.suitsAnyTypes &= isWholeTable || !to.hasWildcard;
+        return isWholeTable ? "SELECT *" + query.tail() : query.sql(to);
+    }
+
+    private static @Nullable List<ResultColumn> columns(String sql, List<Term> terms, Translating to)
+            throws SQLException {
+        if (terms.stream().anyMatch(Term::isForeign)) {
+            return described(sql, terms, to);
+        }
+        return terms.stream().map(TypedSql::column).toList();
+    }
+
+    private static ResultColumn column(Term term) {
+        return term.detail() instanceof Term.Stored stored
+                ? new ResultColumn(
+                        term.name(),
+                        Objects.requireNonNull(stored.column().type()),
+                        stored.column().modifier(),
+                        stored.column().stored())
+                : new ResultColumn(term.name(), Objects.requireNonNull(term.type()), -1, null);
+    }
+
+    /** Asks the database for the types that only it knows. Returns null if the statement has no rows. */
+    private static @Nullable List<ResultColumn> described(String sql, @Nullable List<Term> terms, Translating to)
+            throws SQLException {
+        to.suitsAnyTypes = false;
+        try (PreparedStatement prepared = to.surroundings.tables().connection.prepareStatement(sql)) {
+            ResultSetMetaData shape = prepared.getMetaData();
+            if (shape == null) {
+                return null;
             }
-            String placeholder = placeholder(tokens, i, slots.typeAt(i), unknownIsText);
-            if (placeholder != null) {
-                out.set(i, TokenList.added(SqlToken.Kind.SYMBOL, placeholder));
+            List<ResultColumn> columns = new ArrayList<>();
+            for (int i = 1; i <= shape.getColumnCount(); i++) {
+                Term term = terms == null ? null : terms.get(i - 1);
+                String name = term == null ? to.rules.shown(shape.getColumnLabel(i), Set.of()) : term.name();
+                columns.add(term == null || term.isForeign() ? ResultColumn.of(shape, i, name) : column(term));
             }
+            return columns;
         }
-        text = TokenList.text(out);
-    }
-
-    private static boolean isOfClient(SqlToken token) {
-        return token.kind() == SqlToken.Kind.PARAMETER && !token.text().startsWith(CastRewriter.SETTING);
-    }
-
-    private static int index(SqlToken token) throws PgException {
-        int number = token.text().matches("\\$\\d{1,5}")
-                ? Integer.parseInt(token.text().substring(1))
-                : 0;
-        if (number < 1 || number > ValueSlots.MAX_SLOTS) {
-            throw new PgException(
-                    "42601",
-                    "syntax error at " + PgException.quote(token.text())
-                            + ": write parameters as $1, $2 and so on, and quote strings with ' or $$");
-        }
-        return number - 1;
-    }
-
-    private static Parameter parameter(int oid, @Nullable WireType expected) throws PgException {
-        if (UNDECLARED_OIDS.contains(oid)) {
-            return new Parameter(expected, expected);
-        }
-        WireType declared = WireType.withOid(oid);
-        if (declared == null) {
-            throw PgException.unsupported("a parameter of the type with the OID " + oid, "send it as text");
-        }
-        return new Parameter(declared, declared.isString() && ValueSlots.isMisread(expected) ? expected : declared);
-    }
-
-    private @Nullable String placeholder(
-            TokenList tokens, int index, @Nullable WireType expected, boolean unknownIsText) throws PgException {
-        SqlToken token = tokens.at(index);
-        if (isOfClient(token)) {
-            WireType bound = parameters.get(index(token)).bound();
-            WireType cast = bound == null && unknownIsText ? WireType.TEXT : bound;
-            // Beside a column the value keeps its own type, and the engine's shortcuts recognize a plain parameter.
-            boolean isPlain = expected != null
-                    && (bound == null
-                            || !bound.element().isJson()
-                            || expected.element().isJson());
-            return placeholder(new Source(index(token), null, ""), isPlain ? null : cast);
-        }
-        if (token.kind() == SqlToken.Kind.PARAMETER) {
-            return placeholder(
-                    new Source(-1, null, token.text().substring(CastRewriter.SETTING.length())), WireType.TEXT);
-        }
-        String string = expected == null ? null : tokens.string(index);
-        if (expected == null || string == null) {
-            return null;
-        }
-        boolean losesOffset = (expected.element() == PgType.TIMESTAMP
-                        || expected.element() == PgType.TIME
-                        || expected.element() == PgType.DATE)
-                && TimeText.hasOffset(string);
-        return ValueSlots.isMisread(expected) || losesOffset
-                ? placeholder(new Source(-1, expected, string), null)
-                : null;
-    }
-
-    /** Equal sources get the same number, so that H2 recognizes an expression in GROUP BY. */
-    private String placeholder(Source source, @Nullable WireType cast) {
-        sources.putIfAbsent(source, sources.size() + 1);
-        String plain = "?" + sources.get(source);
-        return cast == null ? plain : "CAST(" + plain + " AS " + cast.castName() + ")";
     }
 
     public String text() {
         return text;
     }
 
+    /** Null if it returns no rows. */
+    public @Nullable List<ResultColumn> columns() {
+        return columns;
+    }
+
+    /**
+     * Whether the statement would have the same translation now. That asks the database for each table once in a transaction, except for
+     * a query that is right for columns of any type. Its result is {@linkplain #checkResult checked} instead.
+     */
+    public boolean isCurrent(Surroundings now) throws SQLException {
+        for (Map.Entry<String, String> setting : settings.entrySet()) {
+            if (!setting.getValue().equals(now.settings().get(setting.getKey()))) {
+                return false;
+            }
+        }
+        for (Map.Entry<List<String>, TableShapes.Shape> table :
+                suitsAnyTypes ? Map.<List<String>, TableShapes.Shape>of().entrySet() : tables.entrySet()) {
+            if (!table.getValue().equals(now.tables().find(table.getKey()))) {
+                return false;
+            }
+        }
+        return zone.equals(now.zone());
+    }
+
+    /** Throws if a table has changed, so that the client would misread the result. */
+    public void checkResult(ResultSetMetaData shape) throws SQLException {
+        List<ResultColumn> expected = Objects.requireNonNull(columns);
+        boolean isSame = shape.getColumnCount() == expected.size();
+        for (int i = 0; isSame && suitsAnyTypes && i < expected.size(); i++) {
+            isSame = expected.get(i).describes(shape, i + 1);
+        }
+        if (!isSame) {
+            throw new PgException("0A000", PgException.STALE_PLAN);
+        }
+    }
+
+    /** Whether a client that knows the other's parameters and columns can use this one. */
+    public boolean replaces(TypedSql other) {
+        return parameters.bound.equals(other.parameters.bound)
+                && (columns == null || other.columns == null
+                        ? columns == other.columns
+                        : columns.stream()
+                                .map(ResultColumn::forClient)
+                                .toList()
+                                .equals(other.columns.stream()
+                                        .map(ResultColumn::forClient)
+                                        .toList()));
+    }
+
     /** An estimate of its memory. */
     public long sizeBytes() {
         return 4L * text.length()
-                + 64L * parameters.size()
-                + sources.keySet().stream()
-                        .mapToLong(each -> 100 + 2L * each.text().length())
-                        .sum();
+                + 64L * parameters.bound.size()
+                + 200L
+                        * tables.values().stream()
+                                .mapToInt(each -> each.columns().size())
+                                .sum();
     }
 
     /** An unknown type is 0, for which drivers send any value as text. */
     public List<Integer> parameterOids() {
-        return parameters.stream()
-                .map(each -> each.described() == null ? 0 : each.described().oid())
+        return parameters.described.stream()
+                .map(type -> type == null ? 0 : type.oid())
                 .toList();
     }
 
-    boolean hasUnknownTypes() {
-        return parameters.stream().anyMatch(each -> each.bound() == null);
-    }
-
     /** Reads the value of a parameter of the client. Its memory is borrowed from the account. */
-    public Object decode(int index, byte[] bytes, boolean isBinary, ZoneId zone, MemoryAccount memory)
-            throws PgException {
-        Parameter parameter = parameters.get(index);
-        WireType type = parameter.bound();
+    public Object decode(int index, byte[] bytes, boolean isBinary, ZoneId sessionZone, MemoryAccount memory)
+            throws SQLException {
+        WireType type = parameters.bound.get(index);
         // Two bytes of an array can become an object.
         memory.borrow(type != null && type.isArray() ? Math.min(32L * bytes.length, 8 << 20) : 0);
-        Object value;
-        if (isBinary && Objects.equals(type, parameter.described())) {
-            value = type == null ? bytes : BinaryFormat.decode(type, bytes, zone);
-        } else {
-            value = TextFormat.parse(
-                    type == null ? WireType.TEXT : type, ClientMessage.utf8(bytes, 0, bytes.length), zone);
+        if (isBinary && Objects.equals(type, parameters.described.get(index))) {
+            return type == null ? bytes : BinaryFormat.decode(type, bytes, sessionZone);
         }
-        if (value instanceof String string
-                && ((type == null && TimeText.isInOtherZone(string, zone))
-                        || (riskyParameters.get(index) && ValueSlots.looksStructured(string)))) {
-            throw needsCast("$" + (index + 1));
+        String value = ClientMessage.utf8(bytes, 0, bytes.length);
+        if (type == null
+                && (TimeText.isInOtherZone(value, sessionZone) || value.startsWith("{") || value.startsWith("\\x"))) {
+            throw new PgException(
+                    "42P18",
+                    "the type of $" + (index + 1)
+                            + " is unknown, and its meaning depends on it: add a cast such as ::json, ::timestamptz or ::text");
         }
-        return value;
-    }
-
-    static PgException needsCast(String value) {
-        return new PgException(
-                "42P18",
-                "the type of " + value
-                        + " is unknown, and its meaning depends on it: add a cast such as ::json, ::timestamptz or ::text");
+        return type == null ? value : TextFormat.parse(type, value, sessionZone);
     }
 
     /** @param values those of the client, from {@link #decode} */
-    public void bind(PreparedStatement statement, List<@Nullable Object> values, ZoneId zone, SettingReader settings)
-            throws SQLException {
-        int index = 0;
-        for (Source source : sources.keySet()) {
-            WireType type = source.stringType();
-            if (source.parameter() >= 0) {
-                Object value = values.get(source.parameter());
-                index++;
-                // H2 would store infinity or zero.
-                if (realParameters.get(source.parameter())
-                        && value instanceof Number number
-                        && exceedsReal(number)
-                        && isStillReal(statement.getConnection(), index)) {
-                    throw new PgException(
-                            "22003",
-                            "the value " + PgException.quote(number.toString()) + " is out of range for the type real");
-                }
-                statement.setObject(index, value);
+    public void bind(PreparedStatement statement, List<@Nullable Object> values) throws SQLException {
+        for (Map.Entry<Integer, Integer> parameter : parameters.numbers.entrySet()) {
+            Object value = values.get(parameter.getKey());
+            if (value instanceof PgInterval || value instanceof Object[]) { statement.setObject(parameter.getValue(), PgFunctions.toValue(value));
+            } else if (value instanceof byte[] bytes
+                    && Objects.requireNonNullElse(parameters.bound.get(parameter.getKey()), WireType.TEXT)
+                            .element()
+                            .isJson()) {
+                statement.setObject(parameter.getValue(), ValueJson.fromJson(bytes));
             } else {
-                statement.setObject(
-                        ++index,
-                        type == null ? settings.get(source.text()) : TextFormat.parse(type, source.text(), zone));
+                statement.setObject(parameter.getValue(), value);
             }
-        }
-    }
-
-    private static boolean exceedsReal(Number number) {
-        boolean isFinite = number instanceof BigDecimal || Double.isFinite(number.doubleValue());
-        return (isFinite && Float.isInfinite(number.floatValue()))
-                || (number.floatValue() == 0 && number.doubleValue() != 0);
-    }
-
-    /** The table may have changed since the statement was described. */
-    private boolean isStillReal(Connection connection, int index) throws SQLException {
-        try (PreparedStatement fresh = connection.prepareStatement(text)) {
-            ParameterMetaData parameters = fresh.getParameterMetaData();
-            return parameters.getPrecision(index) <= 0 || parameters.getParameterType(index) == Types.REAL;
         }
     }
 }

@@ -4,22 +4,26 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.sql.SQLException;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
-import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.flotilladb.engine.ArrayText;
+import org.flotilladb.engine.postgres.PgInterval;
+import org.flotilladb.engine.postgres.PgType;
+import org.flotilladb.engine.postgres.ScalarText;
+import org.flotilladb.engine.postgres.TimeText;
 import org.flotilladb.postgres.wire.ClientMessage;
 import org.flotilladb.postgres.wire.MessageBody;
 import org.flotilladb.postgres.wire.PgException;
@@ -27,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Values in PostgreSQL's binary format, with the same classes as in {@link TextFormat}. */
 public final class BinaryFormat {
-    private static final LocalDateTime EPOCH = LocalDateTime.of(2000, 1, 1, 0, 0);
+    private static final LocalDateTime EPOCH = TimeText.EPOCH;
     private static final long EPOCH_SECONDS = EPOCH.toEpochSecond(ZoneOffset.UTC);
     private static final long MICROS_PER_SECOND = 1_000_000;
 
@@ -38,7 +42,7 @@ public final class BinaryFormat {
 
     private BinaryFormat() {}
 
-    public static byte[] encode(WireType type, Object value) throws PgException {
+    public static byte[] encode(WireType type, Object value) throws SQLException {
         if (!type.isArray()) {
             return scalar(type.element(), value);
         }
@@ -56,7 +60,8 @@ public final class BinaryFormat {
         return array.toBytes();
     }
 
-    private static byte[] scalar(PgType type, Object value) throws PgException {
+    private static byte[] scalar(PgType type, Object exact) throws SQLException {
+        Object value = exact instanceof Temporal time ? TimeText.rounded(time, 6) : exact;
         ByteBuffer out = ByteBuffer.allocate(Math.max(0, type.sizeBytes));
         try {
             ByteBuffer filled = switch (type) {
@@ -84,7 +89,10 @@ public final class BinaryFormat {
                             .putInt(-((OffsetTime) value).getOffset().getTotalSeconds());
                 case TIMESTAMP -> out.putLong(micros(((LocalDateTime) value).atOffset(ZoneOffset.UTC)));
                 case TIMESTAMPTZ -> out.putLong(micros((OffsetDateTime) value));
-                case INTERVAL -> interval(value, out);
+                case INTERVAL ->
+                    out.putLong(((PgInterval) value).micros())
+                            .putInt(((PgInterval) value).days())
+                            .putInt(((PgInterval) value).months());
             };
             return filled.array();
         } catch (ArithmeticException e) {
@@ -93,41 +101,25 @@ public final class BinaryFormat {
         }
     }
 
-    private static ByteBuffer interval(Object value, ByteBuffer out) throws PgException {
-        if (value instanceof Period period) {
-            return out.putLong(0).putInt(0).putInt(Math.toIntExact(period.toTotalMonths()));
-        }
-        long days = IntervalText.days((Duration) value);
-        Duration rest = ((Duration) value).minusDays(days);
-        return out.putLong(micros(rest.getSeconds(), rest.getNano()))
-                .putInt(Math.toIntExact(days))
-                .putInt(0);
-    }
-
-    private static long micros(LocalTime time) throws PgException {
+    private static long micros(LocalTime time) {
         return micros(time.toSecondOfDay(), time.getNano());
     }
 
-    private static long micros(OffsetDateTime moment) throws PgException {
+    private static long micros(OffsetDateTime moment) {
         return micros(moment.toEpochSecond() - EPOCH_SECONDS, moment.getNano());
     }
 
-    private static long micros(long seconds, int nanos) throws PgException {
-        if (nanos % 1000 != 0) {
-            throw new PgException(
-                    "22008",
-                    "a time has nanoseconds, which PostgreSQL's binary format cannot hold: cast it to a precision of 6, or to VARCHAR");
-        }
+    private static long micros(long seconds, int nanos) {
         return Math.addExact(Math.multiplyExact(seconds, MICROS_PER_SECOND), nanos / 1000);
     }
 
-    private static byte[] numeric(Number number) throws PgException {
+    private static byte[] numeric(Number number) throws SQLException {
         if (!(number instanceof BigDecimal value)) {
             double special = number.doubleValue();
             int sign = Double.isNaN(special) ? 0xC000 : special > 0 ? 0xD000 : 0xF000;
             return new MessageBody().int32(0).int16(sign).int16(0).toBytes();
         }
-        int scale = Math.max(0, TextFormat.fitting(value).scale());
+        int scale = Math.max(0, ScalarText.fitting(value).scale());
         int fractionGroups = (scale + GROUP_DIGITS - 1) / GROUP_DIGITS;
         String plain = value.abs()
                 .setScale(fractionGroups * GROUP_DIGITS)
@@ -151,7 +143,7 @@ public final class BinaryFormat {
     }
 
     /** @param zone gives its offset to a timestamp with time zone, which arrives without one */
-    public static Object decode(WireType type, byte[] bytes, ZoneId zone) throws PgException {
+    public static Object decode(WireType type, byte[] bytes, ZoneId zone) throws SQLException {
         if (!type.isArray()) {
             return scalar(type.element(), bytes, zone);
         }
@@ -181,16 +173,17 @@ public final class BinaryFormat {
         return values.toArray();
     }
 
-    private static Object scalar(PgType type, byte[] bytes, ZoneId zone) throws PgException {
+    private static Object scalar(PgType type, byte[] bytes, ZoneId zone) throws SQLException {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         try {
-            TextFormat.require(type.sizeBytes < 0 || type.sizeBytes == bytes.length);
+            ScalarText.require(type.sizeBytes < 0 || type.sizeBytes == bytes.length);
             return switch (type) {
                 case TEXT, VARCHAR, BPCHAR -> ClientMessage.utf8(bytes, 0, bytes.length);
-                case BYTEA, JSON -> bytes;
+                case BYTEA -> bytes;
+                case JSON -> ScalarText.json(bytes);
                 case JSONB -> {
-                    TextFormat.require(in.get() == 1);
-                    yield Arrays.copyOfRange(bytes, 1, bytes.length);
+                    ScalarText.require(in.get() == 1);
+                    yield ScalarText.json(Arrays.copyOfRange(bytes, 1, bytes.length));
                 }
                 case NUMERIC -> numeric(in);
                 case BOOL -> in.get() != 0;
@@ -210,8 +203,9 @@ public final class BinaryFormat {
                             .atZoneSameInstant(zone)
                             .toOffsetDateTime();
                 case INTERVAL -> {
-                    Duration time = Duration.of(in.getLong(), ChronoUnit.MICROS).plusDays(in.getInt());
-                    yield IntervalText.of(in.getInt(), time);
+                    long micros = in.getLong();
+                    int days = in.getInt();
+                    yield new PgInterval(in.getInt(), days, micros);
                 }
             };
         } catch (IllegalArgumentException | BufferUnderflowException | DateTimeException | ArithmeticException e) {
@@ -230,25 +224,25 @@ public final class BinaryFormat {
 
     /** The extreme values stand for infinity, which H2 lacks. */
     private static long finite(long value, long max) {
-        TextFormat.require(value != max && value != -max - 1);
+        ScalarText.require(value != max && value != -max - 1);
         return value;
     }
 
-    private static BigDecimal numeric(ByteBuffer in) throws PgException {
+    private static BigDecimal numeric(ByteBuffer in) throws SQLException {
         int groups = in.getShort();
         int weight = in.getShort();
         int sign = in.getShort();
         int scale = in.getShort();
-        TextFormat.require((sign == 0 || sign == NEGATIVE) && scale >= 0 && in.remaining() == groups * Short.BYTES);
-        TextFormat.require(Math.max(groups, Math.max(scale, Math.abs(weight))) <= PgType.MAX_DIGITS);
+        ScalarText.require((sign == 0 || sign == NEGATIVE) && scale >= 0 && in.remaining() == groups * Short.BYTES);
+        ScalarText.require(Math.max(groups, Math.max(scale, Math.abs(weight))) <= PgType.MAX_DIGITS);
         BigInteger digits = BigInteger.ZERO;
         while (in.hasRemaining()) {
             int group = in.getShort();
-            TextFormat.require(group >= 0 && group < 10_000);
+            ScalarText.require(group >= 0 && group < 10_000);
             digits = digits.multiply(BigInteger.valueOf(10_000)).add(BigInteger.valueOf(group));
         }
         BigDecimal value = new BigDecimal(sign == 0 ? digits : digits.negate(), (groups - weight - 1) * GROUP_DIGITS);
-        return TextFormat.parameter(
+        return ScalarText.parameter(
                 value.setScale(Math.max(scale, value.stripTrailingZeros().scale())));
     }
 }

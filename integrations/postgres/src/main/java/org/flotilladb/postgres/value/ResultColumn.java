@@ -7,51 +7,64 @@ import java.sql.Clob;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.sql.Types;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
-import java.time.Period;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import org.flotilladb.engine.postgres.PgFunctions;
+import org.flotilladb.engine.postgres.PgInterval;
+import org.flotilladb.engine.postgres.PgType;
 import org.flotilladb.postgres.wire.MemoryAccount;
+import org.flotilladb.postgres.wire.PgException;
 import org.h2.api.Interval;
+import org.h2.value.ValueInterval;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A column of a result.
  *
- * @param label its name in JDBC
- * @param typeName its type in JDBC
+ * @param stored the name of the table's column; null for an expression
  */
-public record ResultColumn(String name, WireType type, int modifier, String label, String typeName) {
+public record ResultColumn(
+        String name, WireType type, int modifier, @Nullable String stored) {
     public static ResultColumn text(String name) {
-        return new ResultColumn(name, WireType.TEXT, -1, name, "");
+        return new ResultColumn(name, WireType.TEXT, -1, null);
     }
 
     public static ResultColumn of(ResultSetMetaData columns, int index, String name) throws SQLException {
         String typeName = columns.getColumnTypeName(index);
-        WireType type = typeName.equals("FLOAT") && columns.getPrecision(index) <= 24
-                ? WireType.of(PgType.FLOAT4)
-                : WireType.named(typeName);
+        WireType type = Objects.requireNonNullElse(
+                WireType.of(columns, index),
+                typeName.startsWith("ENUM") && typeName.endsWith(") ARRAY")
+                        ? new WireType(PgType.TEXT, true)
+                        : WireType.TEXT);
         // Clients round to the scale, which only stored values are sure to have.
         boolean isStored = !columns.getTableName(index).isEmpty() && !type.isArray() && !typeName.equals("DECFLOAT");
         int modifier = isStored ? type.modifier(columns.getPrecision(index), columns.getScale(index)) : -1;
-        return new ResultColumn(name, type, modifier, columns.getColumnLabel(index), typeName);
+        return new ResultColumn(name, type, modifier, columns.getColumnName(index));
     }
 
     /** Whether a client that knows this description can read that column. */
     public boolean describes(ResultSetMetaData columns, int index) throws SQLException {
-        return label.equals(columns.getColumnLabel(index))
-                && ((typeName.equals(columns.getColumnTypeName(index)) && modifier == -1)
-                        || isLike(of(columns, index, name)));
+        if (stored == null) {
+            return true;
+        }
+        // An alias stands for a column that the text names, and a label for one of a wildcard.
+        String label = columns.getColumnLabel(index);
+        return (label.startsWith("$") || label.equals(stored))
+                && type.equals(WireType.of(columns, index))
+                && (modifier < 0 || modifier == type.modifier(columns.getPrecision(index), columns.getScale(index)));
     }
 
-    private boolean isLike(ResultColumn other) {
-        return type.equals(other.type) && modifier == other.modifier;
+    /** Only what a client is told. */
+    public ResultColumn forClient() {
+        return new ResultColumn(name, type, modifier, null);
     }
 
     /** Returns the value in the class that {@link TextFormat} and {@link BinaryFormat} expect. A LOB borrows its memory first. */
@@ -81,7 +94,8 @@ public record ResultColumn(String name, WireType type, int modifier, String labe
             case FLOAT8 -> row.getObject(index, Double.class);
             case NUMERIC -> decimal(row.getString(index));
             case TEXT, BYTEA -> large(row, index, memory);
-            case VARCHAR, BPCHAR -> row.getString(index);
+            case VARCHAR -> row.getString(index);
+            case BPCHAR -> padded(row.getString(index));
             case JSON, JSONB -> row.getBytes(index);
             case DATE -> row.getObject(index, LocalDate.class);
             case TIME -> row.getObject(index, LocalTime.class);
@@ -103,19 +117,29 @@ public record ResultColumn(String name, WireType type, int modifier, String labe
                 : new BigDecimal(text);
     }
 
-    private static @Nullable Object interval(ResultSet row, int index) throws SQLException {
-        Interval value = row.getObject(index, Interval.class);
-        if (value == null) {
-            return null;
+    /** H2 pads to a number of chars, and in some modes not at all. */
+    private @Nullable String padded(@Nullable String text) {
+        return text == null
+                ? null
+                : text + " ".repeat(Math.max(0, modifier - 4 - text.codePointCount(0, text.length())));
+    }
+
+    private static @Nullable PgInterval interval(ResultSet row, int index) throws SQLException {
+        Object value = row.getObject(index);
+        try {
+            return value instanceof Interval stored
+                    ? PgInterval.of((ValueInterval) PgFunctions.toValue(stored))
+                    : value == null ? null : PgInterval.unpacked(row.getBigDecimal(index));
+        } catch (ArithmeticException e) {
+            throw new PgException(
+                    "22008", "an interval is out of range for PostgreSQL: use extract(epoch from ...) of smaller ones");
         }
-        return value.getQualifier().isYearMonth()
-                ? row.getObject(index, Period.class)
-                : row.getObject(index, Duration.class);
     }
 
     private @Nullable Object large(ResultSet row, int index, MemoryAccount memory) throws SQLException {
         boolean isBinary = type.element() == PgType.BYTEA;
-        if (typeName.contains("LARGE OBJECT")) {
+        int jdbcType = row.getMetaData().getColumnType(index);
+        if (jdbcType == Types.BLOB || jdbcType == Types.CLOB) {
             Object lob = row.getObject(index);
             long length = lob instanceof Blob blob ? blob.length() : lob instanceof Clob clob ? clob.length() : 0;
             // The value, and its text in two encodings.

@@ -1,10 +1,14 @@
 package org.flotilladb.postgres.value;
 
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.postgres.PgType;
 import org.jspecify.annotations.Nullable;
 
 /** The type of a parameter or column as a client sees it: a scalar, or an array with one dimension. */
@@ -30,13 +34,25 @@ public record WireType(PgType element, boolean isArray) {
         return null;
     }
 
-    /** @param name a type in SQL, such as {@code CHARACTER VARYING(9) ARRAY} */
+    /**
+     * A type that only H2 has is text.
+     *
+     * @param name a type in SQL, such as {@code CHARACTER VARYING(9) ARRAY}
+     */
     public static WireType named(String name) {
-        return named(SqlToken.code(name));
+        return Objects.requireNonNullElse(known(SqlToken.code(name)), TEXT);
     }
 
-    /** Arrays of arrays are text, because those of H2 need not be rectangular. */
-    public static WireType named(List<SqlToken> name) {
+    /** Returns null for a type that only H2 has. */
+    public static @Nullable WireType of(ResultSetMetaData columns, int index) throws SQLException {
+        String name = columns.getColumnTypeName(index);
+        return name.equals("FLOAT") && columns.getPrecision(index) <= 24
+                ? of(PgType.FLOAT4)
+                : known(SqlToken.code(name));
+    }
+
+    /** That includes arrays of arrays, because those of H2 need not be rectangular. */
+    public static @Nullable WireType known(List<SqlToken> name) {
         List<String> words = new ArrayList<>();
         int depth = 0;
         int dimensions = 0;
@@ -50,7 +66,12 @@ public record WireType(PgType element, boolean isArray) {
             }
             previous = token;
         }
-        return dimensions > 1 ? TEXT : new WireType(PgType.named(String.join(" ", words)), dimensions == 1);
+        PgType element = PgType.named(String.join(" ", words));
+        return dimensions > 1 || element == null ? null : new WireType(element, dimensions == 1);
+    }
+
+    public WireType scalar() {
+        return of(element);
     }
 
     public int oid() {

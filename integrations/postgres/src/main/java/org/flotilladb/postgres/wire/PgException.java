@@ -1,6 +1,7 @@
 package org.flotilladb.postgres.wire;
 
 import java.sql.SQLException;
+import org.flotilladb.engine.postgres.ScalarText;
 
 /** An error of the port itself, which already has PostgreSQL's SQLState. */
 public final class PgException extends SQLException {
@@ -31,7 +32,7 @@ public final class PgException extends SQLException {
 
     /** Shortens a text of the client for a message. */
     public static String quote(String text) {
-        return '"' + (text.length() > 80 ? text.substring(0, 80) + "..." : text) + '"';
+        return ScalarText.quote(text);
     }
 
     public boolean isFatal() {

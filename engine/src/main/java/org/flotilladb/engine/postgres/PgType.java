@@ -1,8 +1,9 @@
-package org.flotilladb.postgres.value;
+package org.flotilladb.engine.postgres;
 
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The scalar types of PostgreSQL that the port knows. Each has an array type. */
 public enum PgType {
@@ -16,18 +17,18 @@ public enum PgType {
     NUMERIC(1700, 1231, -1, "numeric", "DECFLOAT(" + PgType.MAX_DIGITS + ")", "DECFLOAT", "DECIMAL", "DEC", "NUMBER"),
     VARCHAR(1043, 1015, -1, "character varying", "VARCHAR", "VARCHAR_IGNORECASE"),
     /** Also stands for each type of H2 that PostgreSQL lacks. */
-    TEXT(25, 1009, -1, "text", "VARCHAR"),
+    TEXT(25, 1009, -1, "text", "VARCHAR", "CHARACTER LARGE OBJECT", "CLOB"),
     BPCHAR(1042, 1014, -1, "character", "VARCHAR", "CHAR"),
     BYTEA(17, 1001, -1, "bytea", "VARBINARY", "BINARY", "BINARY VARYING", "BINARY LARGE OBJECT", "BLOB", "JAVA_OBJECT"),
     DATE(1082, 1182, 4, "date", "DATE"),
-    TIME(1083, 1183, 8, "time without time zone", "TIME(9)"),
-    TIMETZ(1266, 1270, 12, "time with time zone", "TIME(9) WITH TIME ZONE"),
-    TIMESTAMP(1114, 1115, 8, "timestamp without time zone", "TIMESTAMP(9)"),
-    TIMESTAMPTZ(1184, 1185, 8, "timestamp with time zone", "TIMESTAMP(9) WITH TIME ZONE"),
-    INTERVAL(1186, 1187, 16, "interval", "INTERVAL DAY(18) TO SECOND(9)"),
+    TIME(1083, 1183, 8, "time without time zone", "TIME(6)"),
+    TIMETZ(1266, 1270, 12, "time with time zone", "TIME(6) WITH TIME ZONE"),
+    TIMESTAMP(1114, 1115, 8, "timestamp without time zone", "TIMESTAMP(6)"),
+    TIMESTAMPTZ(1184, 1185, 8, "timestamp with time zone", "TIMESTAMP(6) WITH TIME ZONE"),
+    INTERVAL(1186, 1187, 16, "interval", "INTERVAL DAY(18) TO SECOND(6)"),
     UUID(2950, 2951, 16, "uuid", "UUID"),
     JSON(114, 199, -1, "json", "JSON"),
-    /** Only for parameters. */
+    /** H2 has one type for both. */
     JSONB(3802, 3807, -1, "jsonb", "JSON");
 
     /** The largest precision that PostgreSQL can declare, and the limit of a parameter. */
@@ -47,11 +48,11 @@ public enum PgType {
         }
     }
 
-    final int oid;
-    final int arrayOid;
-    final int sizeBytes;
-    final String sqlName;
-    final String castName;
+    public final int oid;
+    public final int arrayOid;
+    public final int sizeBytes;
+    public final String sqlName;
+    public final String castName;
     private final String otherNames;
 
     /** @param castName a type of H2 that holds each value of this one */
@@ -64,9 +65,13 @@ public enum PgType {
         this.otherNames = castName + "," + String.join(",", otherNames);
     }
 
-    /** @param name of H2 or PostgreSQL, in upper case and without lengths */
-    static PgType named(String name) {
-        return name.startsWith("INTERVAL ") ? INTERVAL : BY_NAME.getOrDefault(name, TEXT);
+    /**
+     * Returns null for a type that only H2 has, such as ENUM.
+     *
+     * @param name of H2 or PostgreSQL, in upper case and without lengths
+     */
+    public static @Nullable PgType named(String name) {
+        return name.startsWith("INTERVAL ") ? INTERVAL : BY_NAME.get(name);
     }
 
     public boolean isString() {

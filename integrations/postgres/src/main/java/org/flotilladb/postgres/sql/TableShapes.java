@@ -1,0 +1,175 @@
+package org.flotilladb.postgres.sql;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import org.h2.api.ErrorCode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the tables that a session names, with their columns. {@code "orders"} also finds {@code ORDERS}, and the reverse, unless a
+ * table has exactly that name. Used by the thread of its connection.
+ */
+public final class TableShapes {
+    private static final int MAX_KEPT = 64;
+
+    /**
+     * @param sql its name for the database
+     * @param name the same without quotes and qualifiers
+     */
+    record Shape(String sql, String name, List<KnownColumn> columns) {}
+
+    final Connection connection;
+    final NameRules rules;
+    private final Map<List<String>, Shape> kept = new HashMap<>();
+
+    public TableShapes(Connection connection, NameRules rules) {
+        this.connection = connection;
+        this.rules = rules;
+    }
+
+    /** Called whenever another table may have a name, or DDL of any process may have become visible. */
+    public void forget() {
+        kept.clear();
+    }
+
+    /** @param path the stored names of the table and its qualifiers */
+    Shape find(List<String> path) throws SQLException {
+        Shape shape = kept.get(path);
+        if (shape == null) {
+            shape = search(path);
+            if (kept.size() == MAX_KEPT) {
+                forget();
+            }
+            kept.put(path, shape);
+        }
+        return shape;
+    }
+
+    /** Returns null if there is no such table. */
+    @Nullable
+    Shape findIfExists(List<String> path) throws SQLException {
+        try {
+            return find(path);
+        } catch (SQLException e) {
+            if (isMissing(e)) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    private Shape search(List<String> path) throws SQLException {
+        SQLException first = null;
+        Set<List<String>> tried = new HashSet<>();
+        for (int variant = 0; variant < 4; variant++) {
+            List<String> names = new ArrayList<>();
+            for (String name : path) {
+                boolean changes = (variant & (names.size() == path.size() - 1 ? 1 : 2)) != 0;
+                names.add(changes ? NameRules.otherCase(name) : name);
+            }
+            try {
+                if (tried.add(names)) {
+                    return read(names);
+                }
+            } catch (SQLException e) {
+                if (!isMissing(e)) {
+                    throw e;
+                }
+                first = first == null ? e : first;
+            }
+        }
+        throw Objects.requireNonNull(first);
+    }
+
+    private static boolean isMissing(SQLException e) {
+        return switch (e.getErrorCode()) {
+            case ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1,
+                    ErrorCode.TABLE_OR_VIEW_NOT_FOUND_WITH_CANDIDATES_2,
+                    ErrorCode.TABLE_OR_VIEW_NOT_FOUND_DATABASE_EMPTY_1,
+                    ErrorCode.SCHEMA_NOT_FOUND_1 -> true;
+            default -> false;
+        };
+    }
+
+    private Shape read(List<String> names) throws SQLException {
+        String sql = names.stream().map(NameRules::quoted).collect(Collectors.joining("."));
+        try {
+            return new Shape(sql, names.getLast(), describe("SELECT * FROM " + sql));
+        } catch (SQLException e) {
+            String declared = e.getErrorCode() == ErrorCode.NOT_ENOUGH_RIGHTS_FOR_1 ? declaredColumns(names) : "";
+            if (declared.isEmpty()) {
+                throw e;
+            }
+            return new Shape(sql, names.getLast(), describe("SELECT " + declared));
+        }
+    }
+
+    /** A user may write a table without the right to read it. */
+    private String declaredColumns(List<String> names) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(
+                "SELECT COLUMN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER) FROM INFORMATION_SCHEMA.COLUMNS"
+                        + " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND IS_VISIBLE ORDER BY ORDINAL_POSITION")) {
+            query.setString(1, names.size() > 1 ? names.get(names.size() - 2) : connection.getSchema());
+            query.setString(2, names.getLast());
+            StringJoiner columns = new StringJoiner(", ");
+            try (ResultSet rows = query.executeQuery()) {
+                while (rows.next()) {
+                    columns.add("CAST(NULL AS " + rows.getString(2) + ") AS " + NameRules.quoted(rows.getString(1)));
+                }
+            }
+            return columns.toString();
+        }
+    }
+
+    /** Prepares a query, but does not run it. */
+    List<KnownColumn> describe(String query) throws SQLException {
+        try (PreparedStatement prepared = connection.prepareStatement(query)) {
+            return KnownColumn.of(prepared.getMetaData(), rules);
+        }
+    }
+
+    /** The stored names of the session's own tables. */
+    List<String> temporaryTables() throws SQLException {
+        List<String> names = new ArrayList<>();
+        try (Statement query = connection.createStatement();
+                ResultSet rows = query.executeQuery(
+                        "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_TYPE = 'LOCAL TEMPORARY'")) {
+            while (rows.next()) {
+                names.add(rows.getString(1));
+            }
+        }
+        return names;
+    }
+
+    public void dropTemporaryTables() throws SQLException {
+        forget();
+        for (String name : temporaryTables()) {
+            try (Statement drop = connection.createStatement()) {
+                drop.execute("DROP TABLE IF EXISTS " + NameRules.quoted(name) + " CASCADE");
+            }
+        }
+    }
+
+    /** The stored names. */
+    public Set<String> schemas() throws SQLException {
+        Set<String> existing = new HashSet<>();
+        try (ResultSet schemas = connection.getMetaData().getSchemas()) {
+            while (schemas.next()) {
+                existing.add(schemas.getString(1));
+            }
+        }
+        return existing;
+    }
+}
