@@ -7,10 +7,10 @@ import java.util.List;
  * Lets a cast to {@code jsonb} parse its text, as in PostgreSQL. H2 takes that name for its type JSON, and would make one JSON string of
  * the whole document. It does parse bytes. Stateless.
  */
-public final class JsonbCasts {
+final class JsonbCasts {
     private JsonbCasts() {}
 
-    public static String forH2(String sql) {
+    static String forH2(String sql) {
         if (!SqlText.contains(sql, "JSONB")) {
             return sql;
         }

@@ -10,13 +10,13 @@ import java.util.stream.Stream;
  * Lets {@code (9, NULL) IN ((1, 2), (3, 4))} be false. H2 finds it unknown, and computes it while it parses, before the engine can correct
  * the comparison. H2 is right about the equalities for which the list stands. Stateless.
  */
-public final class LiteralRows {
+final class LiteralRows {
     /** Spares most statements their tokens. */
     private static final Pattern MAY_HAVE_LIST = Pattern.compile("(?i)\\bIN\\s*+(\\(\\s*+)?[/-]|\\bIN\\s*+\\(\\s*+\\(");
 
     private LiteralRows() {}
 
-    public static String forH2(String sql) {
+    static String forH2(String sql) {
         if (!SqlText.contains(sql, "NULL") || !MAY_HAVE_LIST.matcher(sql).find()) {
             return sql;
         }

@@ -4,9 +4,7 @@ import java.lang.ref.WeakReference;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.flotilladb.driver.csv.CsvCalls;
-import org.flotilladb.engine.ArrayText;
-import org.flotilladb.engine.JsonbCasts;
-import org.flotilladb.engine.LiteralRows;
+import org.flotilladb.engine.TextCorrections;
 
 /** Remembers the texts that the driver neither translates nor rejects, so that it searches each of them once. Thread-safe. */
 final class PlainTexts {
@@ -27,7 +25,7 @@ final class PlainTexts {
         if (sql == null || contains(sql)) {
             return sql;
         }
-        String text = BackupStatements.forH2(CsvCalls.forH2(LiteralRows.forH2(JsonbCasts.forH2(ArrayText.forH2(sql)))));
+        String text = BackupStatements.forH2(CsvCalls.forH2(TextCorrections.forH2(sql)));
         UnsupportedStatements.check(text);
         if (text.equals(sql)) {
             TEXTS.set(sql.hashCode() & (SLOTS - 1), new WeakReference<>(sql));

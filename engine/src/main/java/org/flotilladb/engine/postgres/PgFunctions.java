@@ -1,7 +1,5 @@
 package org.flotilladb.engine.postgres;
 
-import org.h2.value.ValueDecfloat;
-
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
@@ -28,6 +26,7 @@ import org.flotilladb.engine.ArrayText;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.value.Value;
 import org.h2.value.ValueArray;
+import org.h2.value.ValueDecfloat;
 import org.h2.value.ValueInterval;
 import org.h2.value.ValueNumeric;
 import org.h2.value.ValueToObjectConverter;
@@ -92,12 +91,17 @@ public final class PgFunctions {
         return connection.unwrap(JdbcConnection.class).currentTimeZone().getId();
     }
 
-    /** Converts a result of {@link ScalarText#parse}, or an array of them. An array has the intervals of H2. */ public static Value toValue(@Nullable Object value) throws SQLException {
-if (value instanceof Object[] array) {
-Value[] elements = new Value[array.length];
-for (int i = 0; i < array.length; i++) { elements[i] = array[i] instanceof PgInterval interval ? interval.stored() : array[i] instanceof BigDecimal number ? ValueDecfloat.get(number) : toValue(array[i]); }
-return ValueArray.get(elements, null);
-}
+    /** Converts a result of {@link ScalarText#parse}, or an array of them. An array has the intervals of H2. */
+    public static Value toValue(@Nullable Object value) throws SQLException {
+        if (value instanceof Object[] array) {
+            Value[] elements = new Value[array.length];
+            for (int i = 0; i < array.length; i++) {
+                elements[i] = array[i] instanceof PgInterval interval
+                        ? interval.stored()
+                        : array[i] instanceof BigDecimal number ? ValueDecfloat.get(number) : toValue(array[i]);
+            }
+            return ValueArray.get(elements, null);
+        }
         return value instanceof PgInterval interval
                 ? ValueNumeric.get(interval.packed())
                 : value instanceof Value given

@@ -168,16 +168,19 @@ final class PortAnswers implements AutoCloseable {
     private static String value(String text, String type, boolean isApproximate) {
         if (text == null) {
             return "NULL";
-        } else if (type.endsWith("json")) {
-            return text.replace(" ", "");
-        } else if (type.equals("_numeric")) {
-            return text.replaceAll("(\\.\\d*?)0+\\b", "$1").replaceAll("\\.(?!\\d)", "");
+        } else if (type.endsWith("json") || (type.equals("text") && text.matches("\\{\".*|\\[1.*"))) {
+            return text.replaceAll("[ \"]", "");
+        } else if (type.startsWith("_")) {
+            // The driver quotes each element that it has received in binary form.
+            return text.replace("\"", "").replaceAll("(\\.\\d*?)0+\\b", "$1").replaceAll("\\.(?!\\d)", "");
         } else if (!Set.of("numeric", "float4", "float8").contains(type) || !text.matches("[-+\\d.eE]+")) {
             return text;
         }
         BigDecimal number = new BigDecimal(text);
         BigDecimal rounded = isApproximate
-                ? number.round(new MathContext(type.equals("float4") ? 5 : 9)).setScale(9, RoundingMode.HALF_UP)
+                ? number.round(new MathContext(12))
+                        .round(new MathContext(type.equals("float4") ? 5 : 9))
+                        .setScale(9, RoundingMode.HALF_UP)
                 : number;
         return rounded.stripTrailingZeros().toString();
     }

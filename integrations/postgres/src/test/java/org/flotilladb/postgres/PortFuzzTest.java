@@ -1,7 +1,5 @@
 package org.flotilladb.postgres;
 
-import org.flotilladb.postgres.StartupRequest;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

@@ -1,7 +1,5 @@
 package org.flotilladb.postgres;
 
-import org.flotilladb.postgres.PostgresPort;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.flotilladb.postgres.TestPort.assertState;
 import static org.flotilladb.postgres.TestPort.rows;

@@ -46,6 +46,10 @@ class CorrectedQueriesTest {
             "(SELECT COUNT(*) FROM t WHERE id IN (SELECT (id - 1) * 5000000000 + 1 FROM t)) = 1",
             "(SELECT COUNT(*) FILTER (WHERE 1 = 0) FROM t) = 0",
             "(SELECT COUNT(*) FROM v WHERE (id, id) IN ((7, 1.5), (2.0, 2))) = 1",
+            "(SELECT COUNT(*) FROM t WHERE CAST(id AS CHAR(3)) IN ('1', '2 ')) = 2",
+            "(SELECT PERCENTILE_DISC(0.9) WITHIN GROUP (ORDER BY X) FROM SYSTEM_RANGE(1, 6)) = 6",
+            "(SELECT PERCENTILE_DISC(0.7) WITHIN GROUP (ORDER BY id DESC) FROM t) = 1",
+            "(SELECT MIN(CONCAT_WS('-', CONCAT_WS('+', id, id), id)) FROM t) = '1+1-1'",
             "NOT EXISTS (SELECT 1 FROM latest WHERE id = 1)",
             "NOT EXISTS (SELECT 1 FROM newest WHERE id = 1)");
 

@@ -191,6 +191,10 @@ enum H2Fields {
     ON_UPDATE_EXPRESSION("onUpdateExpression", "table.Column", "schema.Domain"),
     SUBQUERY("query", "expression.condition.PredicateWithSubquery"),
     QUERY_OF_AGGREGATE("select", "expression.analysis.DataAnalysisOperation"),
+    AGGREGATE_ORDER("orderByList", "expression.aggregate.Aggregate"),
+    COLLECTED_VALUES("values", "expression.aggregate.AggregateDataCollecting"),
+    COLLECTED_ARGUMENT("shared", "expression.aggregate.AggregateDataCollecting"),
+    SET_VALUES("valueSet", "expression.condition.ConditionInConstantSet"),
 
     // Plans.
     FIRST_TABLE("topTableFilter", "command.query.Select"),

@@ -2,11 +2,13 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.Merge;
 import org.h2.command.dml.MergeUsing;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.aggregate.Aggregate;
+import org.h2.expression.condition.ConditionInConstantSet;
 import org.h2.expression.condition.ConditionInQuery;
 import org.h2.expression.function.CastSpecification;
 import org.h2.index.IndexCondition;
@@ -14,6 +16,10 @@ import org.h2.index.RegularQueryExpressionIndex;
 import org.h2.mvstore.db.MVTable;
 import org.h2.schema.Domain;
 import org.h2.table.TableFilter;
+import org.h2.util.MathUtils;
+import org.h2.util.StringUtils;
+import org.h2.value.Value;
+import org.h2.value.ValueVarchar;
 
 /** Corrects the plans in which H2 checks a condition at a place where it changes the result. Stateless. */
 final class PlanCorrections {
@@ -23,7 +29,8 @@ final class PlanCorrections {
     static boolean mayApplyTo(Object part) {
         return part instanceof MergeUsing
                 || QuantifiedComparison.replaces(part)
-                || hasFilter(part)
+                || mustReadRows(part)
+                || missesPadding(part)
                 || part instanceof MVTable
                 || (part instanceof TableFilter filter && !ViewPlans.admitsConditions(filter.getTable()));
     }
@@ -51,7 +58,9 @@ final class PlanCorrections {
             }
         } else if (part instanceof ConditionInQuery in) {
             QuantifiedComparison.convertTexts(session, in);
-        } else if (hasFilter(part)) {
+        } else if (missesPadding(part)) {
+            addPadded((ConditionInConstantSet) part);
+        } else if (mustReadRows(part)) {
             // H2 takes COUNT, MIN and MAX from the table or an index if the filter names no column, and ignores it.
             H2Fields.READS_NO_ROWS.set(H2Expressions.queryOf((Aggregate) part), false);
         } else if (part instanceof CastSpecification) {
@@ -63,8 +72,28 @@ final class PlanCorrections {
         }
     }
 
-    private static boolean hasFilter(Object part) {
-        return part instanceof Aggregate aggregate && aggregate.getFilterCondition() != null;
+    private static boolean mustReadRows(Object part) {
+        return DiscretePercentile.replaces(part)
+                || (part instanceof Aggregate aggregate && aggregate.getFilterCondition() != null);
+    }
+
+    /** H2 ignores the padding of a CHAR in =, but not in a list of constants, into which it also turns OR. */
+    private static boolean missesPadding(Object part) {
+        return part instanceof ConditionInConstantSet in
+                && in.getSubexpression(0).getType().getValueType() == Value.CHAR;
+    }
+
+    @SuppressWarnings("unchecked")
+    private static void addPadded(ConditionInConstantSet in) {
+        Set<Value> values = (Set<Value>) H2Fields.SET_VALUES.get(in);
+        int length = MathUtils.convertLongToInt(in.getSubexpression(0).getType().getPrecision());
+        for (Value each : List.copyOf(values)) {
+            if (each.getValueType() == Value.VARCHAR) {
+                String text = StringUtils.trim(each.getString(), false, true, " ");
+                values.add(ValueVarchar.get(text));
+                values.add(ValueVarchar.get(text + " ".repeat(Math.max(0, length - text.length()))));
+            }
+        }
     }
 
     /** The query still checks each condition that the search loses. */

@@ -7,6 +7,7 @@ import org.h2.constraint.ConstraintCheck;
 import org.h2.constraint.ConstraintDomain;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
+import org.h2.expression.aggregate.Aggregate;
 import org.h2.schema.Domain;
 import org.h2.table.Column;
 import org.h2.table.Table;
@@ -16,10 +17,15 @@ public final class Replacements {
     private Replacements() {}
 
     static boolean applyTo(Object part) {
-        return CancellableMatch.replaces(part) || QuantifiedComparison.replaces(part);
+        return CancellableMatch.replaces(part)
+                || QuantifiedComparison.replaces(part)
+                || DiscretePercentile.replaces(part);
     }
 
     private static Expression of(Expression part) {
+        if (DiscretePercentile.replaces(part)) {
+            return new DiscretePercentile((Aggregate) part);
+        }
         return QuantifiedComparison.replaces(part) ? new QuantifiedComparison(part) : CancellableMatch.of(part);
     }
 
@@ -27,7 +33,9 @@ public final class Replacements {
     static void install(Object root) {
         CommandTree.replace(
                 root,
-                owner -> !(owner instanceof CancellableMatch || owner instanceof QuantifiedComparison),
+                owner -> !(owner instanceof CancellableMatch
+                        || owner instanceof QuantifiedComparison
+                        || owner instanceof DiscretePercentile),
                 Replacements::of);
     }
 

@@ -8,11 +8,9 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.flotilladb.engine.ArrayText;
-import org.flotilladb.engine.JsonbCasts;
-import org.flotilladb.engine.LiteralRows;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.TextCorrections;
 import org.flotilladb.engine.TranslatedText;
 import org.flotilladb.engine.internal.h2.LegacyScript;
 import org.flotilladb.engine.internal.h2.ScriptFile;
@@ -63,7 +61,7 @@ final class ScriptExecutor {
     private int runEach(ScriptFile file) throws SQLException {
         int count = 0;
         for (String statement = file.next(); statement != null; statement = file.next()) {
-            run(LiteralRows.forH2(JsonbCasts.forH2(ArrayText.forH2(statement))), false);
+            run(TextCorrections.forH2(statement), false);
             count++;
         }
         return count;

@@ -12,6 +12,7 @@ import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.ConcatenationOperation;
 import org.h2.expression.Expression;
+import org.h2.expression.Subquery;
 import org.h2.expression.ValueExpression;
 import org.h2.expression.condition.BetweenPredicate;
 import org.h2.expression.condition.Comparison;
@@ -70,7 +71,7 @@ final class MisreadValues {
         return switch (part) {
             case Comparison _, CoalesceFunction _ -> {
                 List<Expression> operands = H2Expressions.operands((Expression) part);
-                yield operands.stream().anyMatch(each -> isComposite(each.getType()))
+                yield operands.stream().anyMatch(each -> isComposite(typeOf(each)))
                         && operands.stream().anyMatch(each -> isStructured(session, each));
             }
             case DataChangeStatement change ->
@@ -83,7 +84,15 @@ final class MisreadValues {
     }
 
     private static boolean isJson(Expression value) {
-        return value.getType() != null && value.getType().getValueType() == Value.JSON;
+        return typeOf(value) instanceof TypeInfo type && type.getValueType() == Value.JSON;
+    }
+
+    /** Null until H2 has prepared it, which it does late within a subquery. */
+    private static @Nullable TypeInfo typeOf(Expression value) {
+        Expression plain = value.getNonAliasExpression();
+        return plain instanceof Subquery scalar
+                ? typeOf(scalar.getQuery().getExpressions().getFirst())
+                : plain.getType();
     }
 
     private static boolean isComposite(@Nullable TypeInfo type) {

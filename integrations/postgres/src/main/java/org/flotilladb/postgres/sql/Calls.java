@@ -24,7 +24,7 @@ final class Calls {
         static final Clauses NONE = new Clauses("", "", "");
     }
 
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\$[0-9*tz]|@[a-z]+(?=\\()|[{}]");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$[0-9*ntz]|@[a-z]+(?=\\()|[{}]");
 
     /** The keywords without parentheses that are functions. */
     private static final Set<String> CLOCKS =
@@ -46,6 +46,8 @@ final class Calls {
     /** PostgreSQL has these too, and writes only texts, numbers, booleans and JSON into a document as H2 does. */
     private static final Set<String> JSON_MAKERS =
             Set.of("json_object", "json_array", "json_objectagg", "json_arrayagg");
+
+    private static final Set<String> VOLATILE = Set.of("random", "gen_random_uuid", "uuid_generate_v4", "nextval");
 
     private final Translating to;
     private final Windows windows;
@@ -92,6 +94,7 @@ final class Calls {
         }
         // H2 ignores the case of its functions, also in quotes.
         String known = NameRules.lower(name);
+        to.volatileCalls += VOLATILE.contains(known) ? 1 : 0;
         boolean isKnown = isOfPostgres
                 && Meanings.has(known)
                 && !to.surroundings.ownFunctions().contains(known);
@@ -258,6 +261,11 @@ final class Calls {
         return element == null ? null : new WireType(element.element(), true);
     }
 
+    /** H2 gives all numbers of an array the largest scale that their type allows. */
+    static String element(Term term) {
+        return term.has(PgType.NUMERIC) ? "CAST(" + term.sql() + " AS DECFLOAT)" : term.sql();
+    }
+
     /** What T stands for. */
     private WireType commonType(Meanings.Meaning meaning, List<Term> arguments) throws SQLException {
         List<Term> terms = new ArrayList<>();
@@ -303,6 +311,7 @@ final class Calls {
                                             .map(each -> ", " + each)
                                             .collect(Collectors.joining());
                                 case "$t" -> result.castName();
+                                case "$n" -> Casts.typed("NULL", result);
                                 case "$z" -> to.zone();
                                 case "{" -> "(" + clauses.distinct();
                                 case "}" -> clauses.order() + ")" + clauses.window();

@@ -198,15 +198,20 @@ final class Casts {
         Term term = closed(given, type);
         if (Meanings.cast(Objects.requireNonNull(term.type()), type, Meanings.Occasion.ASSIGNED) == null) {
             term = Objects.requireNonNullElse(parsed(term, type), term);
-            // PostgreSQL rejects this. H2 converts it, but would make one JSON string or one element of a text.
+            // PostgreSQL rejects these. H2 converts them, but would make one JSON string or one element of a text.
+            boolean isPlain = term.has(PgType.BOOL)
+                    || Meanings.converts(Objects.requireNonNull(term.type()), WireType.TEXT)
+                    || Meanings.converts(Objects.requireNonNull(term.type()), WireType.of(PgType.INT8));
             if (!type.equals(term.type())
+                    && isPlain
                     && !type.isArray()
                     && !type.element().isJson()
                     && type.element() != PgType.BYTEA) {
                 return foreign(term);
             }
         }
-        Term value = convert(term, type, Meanings.Occasion.ASSIGNED, true);
+        Term value =
+                convert(term, type, Meanings.Occasion.ASSIGNED, !TIMES.contains(type.element()) || column.scale() >= 6);
         if (value.has(PgType.INTERVAL)) {
             return value.detail() instanceof Term.Stored
                     ? value.bare()
@@ -290,9 +295,12 @@ final class Casts {
 
     /** H2 would tell apart values that PostgreSQL takes for equal. */
     static Term groupable(Term term) throws PgException {
-        if (term.has(PgType.JSON) || (term.has(PgType.INTERVAL) && !(term.detail() instanceof Term.Stored))) {
+        if (term.has(PgType.JSON)
+                || term.has(PgType.TIMETZ)
+                || ((term.has(PgType.INTERVAL) || term.has(PgType.BPCHAR))
+                        && !(term.detail() instanceof Term.Stored))) {
             throw PgException.unsupported(
-                    "to group values of the type " + term.typeName(), "group their ->> or extract(epoch from ...)");
+                    "to remove equal values of the type " + term.typeName(), "use GROUP BY, or cast them to text");
         }
         return term;
     }

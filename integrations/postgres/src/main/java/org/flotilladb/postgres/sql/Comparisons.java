@@ -139,6 +139,8 @@ final class Comparisons {
     String key(Term term) throws PgException {
         if (term.has(PgType.JSON)) {
             throw PgException.unsupported("to sort or search JSON values", "use ->> with a cast");
+        } else if (term.has(PgType.TIMETZ)) {
+            throw PgException.unsupported("to compare or sort times with zones", "cast them to time");
         } else if (term.has(PgType.INTERVAL)) {
             to.suitsAnyTypes = false;
             return "FLOTILLA.PG_NUMERIC('round', " + term.sql() + ", 0)";

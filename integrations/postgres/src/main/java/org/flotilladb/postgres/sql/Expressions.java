@@ -283,7 +283,12 @@ final class Expressions {
     private Term primary(Scope scope) throws SQLException {
         SqlToken token = to.token();
         if (token.kind() == SqlToken.Kind.NUMBER) {
-            return number(to.copyTo(to.at + 1));
+            // The tokens split 0x1F.
+            return number(to.copyTo(to.at
+                    + (to.in.at(to.at + 1).kind() == SqlToken.Kind.WORD
+                                    && token.end() == to.in.at(to.at + 1).start()
+                            ? 2
+                            : 1)));
         } else if (token.kind() == SqlToken.Kind.STRING) {
             return string();
         } else if (token.kind() == SqlToken.Kind.PARAMETER) {
@@ -399,8 +404,10 @@ final class Expressions {
 
     private Term number(String written) throws SQLException {
         String text = written.replace("_", "");
-        if (text.matches("(?i)-?0[xob].*|.*l")) {
-            return Term.of("(" + written + ")", WireType.of(PgType.INT8));
+        if (text.matches("(?i)0x\\p{XDigit}{1,15}")) {
+            text = Long.decode(text).toString();
+        } else if (text.matches("(?i)-?\\d{1,18}l")) {
+            return Casts.constant(Long.valueOf(text.substring(0, text.length() - 1)), WireType.of(PgType.INT8));
         }
         BigDecimal value = (BigDecimal) ScalarText.parse(PgType.NUMERIC, text, ZoneOffset.UTC);
         int bits = text.chars().allMatch(each -> each == '-' || Character.isDigit(each))
@@ -453,9 +460,7 @@ final class Expressions {
             Query query = to.queries.subquery(scope);
             Term element = to.casts.closed(query.columns().getFirst());
             return Term.of(
-                    "ARRAY("
-                            + query.converted(
-                                    to, (_, column) -> to.casts.closed(column).sql()) + ")",
+                    "ARRAY(" + query.converted(to, (_, column) -> Calls.element(to.casts.closed(column))) + ")",
                     Calls.arrayOf(element.type()));
         }
         to.expect("[");
@@ -473,7 +478,7 @@ final class Expressions {
                 elements.isEmpty()
                         ? cast == null ? null : cast.scalar()
                         : elements.getFirst().type());
-        String sql = elements.stream().map(Term::sql).collect(Collectors.joining(", ", "ARRAY[", "]"));
+        String sql = elements.stream().map(Calls::element).collect(Collectors.joining(", ", "ARRAY[", "]"));
         return Term.of(type != null && elements.isEmpty() ? Casts.typed(sql, type) : sql, type);
     }
 }

@@ -28,12 +28,17 @@ final class FromClause {
     }
 
     String read(Scope scope) throws SQLException {
-        return String.join(", ", to.list(() -> {
+        int calls = to.volatileCalls;
+        String tables = String.join(", ", to.list(() -> {
             Scope item = new Scope(outer);
             String sql = joined(item);
             scope.add(item);
             return sql;
         }));
+        if (to.volatileCalls > calls && scope.relations.size() > 1) {
+            throw Translating.repeatedVolatile();
+        }
+        return tables;
     }
 
     private String joined(Scope left) throws SQLException {
@@ -102,7 +107,7 @@ final class FromClause {
                     "LATERAL",
                     "use a subquery in the select list, or QUALIFY ROW_NUMBER() OVER (PARTITION BY ...) <= n");
         } else if (to.queries.isSubquery(to.at) || to.is("VALUES")) {
-            Query query = to.accept("VALUES") ? to.queries.values(outer) : to.queries.subquery(outer);
+            Query query = to.accept("VALUES") ? to.queries.values(outer) : to.queries.enclosed(outer);
             return derived("(" + query.sql(to) + ")", "", query.columns(), query.labels(), scope);
         } else if (to.is("(")) {
             return "(" + to.nested(() -> to.enclosed(() -> joined(scope))) + ")";
@@ -122,6 +127,10 @@ final class FromClause {
         }
         Scope.Named query = path.size() == 1 ? outer.query(NameRules.written(path.getFirst())) : null;
         if (query != null) {
+            to.volatileCalls += query.isVolatile() ? 1 : 0;
+            if (query.isVolatile() && !to.usedQueries.add(query.sql())) {
+                throw Translating.repeatedVolatile();
+            }
             return derived(query.sql(), NameRules.written(path.getFirst()), query.columns(), query.labels(), scope);
         }
         TableShapes.Shape shape = to.table(path);

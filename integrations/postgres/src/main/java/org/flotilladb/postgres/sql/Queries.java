@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
@@ -67,7 +68,18 @@ final class Queries {
                 && (begins(index + 1) || (isSubquery(index + 1) && to.in.isIn(to.in.next(index + 1), AFTER_QUERY)));
     }
 
+    /** One within an expression. */
     Query subquery(Scope scope) throws SQLException {
+        int calls = to.volatileCalls;
+        int uses = scope.innerUses;
+        Query query = enclosed(scope);
+        if (to.volatileCalls > calls && scope.innerUses == uses && !scope.relations.isEmpty()) {
+            throw Translating.repeatedVolatile();
+        }
+        return query;
+    }
+
+    Query enclosed(Scope scope) throws SQLException {
         to.suitsAnyTypes = false;
         return to.enclosed(() -> read(scope));
     }
@@ -82,8 +94,7 @@ final class Queries {
                 body = new Body(enclosed, scope, enclosed.columns(), false);
             }
             Body sorted = body;
-            Query query =
-                    to.accept("ORDER", "BY") ? ordered(body.query(), to.list(() -> sortKey(sorted))) : body.query();
+            Query query = to.accept("ORDER", "BY") ? ordered(body, to.list(() -> sortKey(sorted))) : body.query();
             String lock = lock();
             return query.between(with, limits(scope) + lock + lock());
         });
@@ -116,13 +127,26 @@ final class Queries {
             // The first part gives the types that the second one reads.
             to.at++;
             Query first = intersected(scope).query();
-            scope.queries.put(name, new Scope.Named(alias, renamed(first.columns(), names), first.labels()));
+            scope.queries.put(
+                    name,
+                    new Scope.Named(
+                            alias,
+                            renamed(
+                                    first.columns().stream()
+                                            .map(column -> Term.of("", column.isOpen() ? WireType.TEXT : column.type())
+                                                    .named(column.name(), true))
+                                            .toList(),
+                                    names),
+                            first.labels(),
+                            false));
             to.at = start;
         }
         Scope.Named own = scope.queries.get(name);
-        Query query = subquery(scope);
+        int calls = to.volatileCalls;
+        Query query = enclosed(scope);
         List<String> labels = own == null ? query.labels() : own.labels();
-        scope.queries.put(name, new Scope.Named(alias, renamed(query.columns(), names), labels));
+        scope.queries.put(
+                name, new Scope.Named(alias, renamed(query.columns(), names), labels, to.volatileCalls > calls));
         return alias + " (" + String.join(", ", labels) + ") AS (" + query.sql(to) + ")";
     }
 
@@ -166,7 +190,12 @@ final class Queries {
             Term column = to.casts
                     .unified(List.of(left.columns().get(i), right.columns().get(i)))
                     .getFirst();
-            columns.add(operator.equals("UNION ALL") ? column : Casts.groupable(column));
+            boolean isOneType = left.columns().get(i).detail() instanceof Term.Stored one
+                    && right.columns().get(i).detail() instanceof Term.Stored other
+                    && column.has(PgType.BPCHAR)
+                    && one.column().modifier() == other.column().modifier()
+                    && Objects.equals(one.column().type(), other.column().type());
+            columns.add(operator.equals("UNION ALL") || isOneType ? column : Casts.groupable(column));
         }
         Query.Conversion toCommon = (index, column) -> {
             WireType type = columns.get(index).type();
@@ -183,12 +212,12 @@ final class Queries {
 
     private Body primary(Scope outer) throws SQLException {
         if (to.is("(")) {
-            Query query = subquery(outer);
+            Query query = enclosed(outer);
             return new Body(query, outer, query.columns(), true);
         } else if (to.accept("VALUES")) {
             Query query = values(outer);
             return new Body(query, outer, query.columns(), false);
-        } else if (to.accept("TABLE")) {
+        } else if (to.accept("TABLE") || (isSetFunction() && to.accept("SELECT"))) {
             Scope scope = new Scope(outer);
             String from = new FromClause(to, outer).read(scope);
             List<Term> columns = scope.columns.stream().map(Scope.Column::term).toList();
@@ -198,6 +227,16 @@ final class Queries {
         }
         to.expect("SELECT");
         return select(outer);
+    }
+
+    /** Whether a query such as {@code SELECT unnest(...)} comes next, which is the same as that function after FROM. */
+    private boolean isSetFunction() {
+        if (!to.is("SELECT", "UNNEST", "(") && !to.is("SELECT", "GENERATE_SERIES", "(")) {
+            return false;
+        }
+        int end = to.in.next(to.at + 2);
+        end += to.in.is(end, "AS") ? 2 : 0;
+        return end >= to.in.size() || to.in.isIn(end, AFTER_QUERY);
     }
 
     private List<String> labels(List<Term> columns) {
@@ -254,10 +293,11 @@ final class Queries {
         }
         tail += to.expressions.clause("WHERE", scope);
         List<Term> columns = written;
-        boolean isGrouped = to.accept("GROUP", "BY");
-        if (isGrouped) {
-            tail += " GROUP BY " + groupKeys(scope, written);
-            columns = scope.groupKeys.isEmpty() ? written : regrouped(list, written, scope);
+        scope.isGrouped = to.accept("GROUP", "BY");
+        if (scope.isGrouped) {
+            List<String> keys = groupKeys(scope, written);
+            tail += " GROUP BY " + String.join(", ", keys);
+            columns = regrouped(list, written, keys, scope);
         }
         scope.outputs = columns;
         tail += to.expressions.clause("HAVING", scope);
@@ -268,7 +308,7 @@ final class Queries {
         tail += to.expressions.clause("QUALIFY", scope);
         String head = "SELECT" + top + (isDistinct ? " DISTINCT" + distinctOn(distinctKeys, columns, scope) : "");
         return new Body(
-                new Query(columns, labels(columns), head, tail, !isDistinct && !isGrouped && top.isEmpty()),
+                new Query(columns, labels(columns), head, tail, !isDistinct && !scope.isGrouped && top.isEmpty()),
                 scope,
                 written,
                 false);
@@ -360,38 +400,39 @@ final class Queries {
         return to.casts.closed(position < 0 ? to.expressions.read(scope) : columns.get(position));
     }
 
-    private String groupKeys(Scope scope, List<Term> columns) throws SQLException {
+    private List<String> groupKeys(Scope scope, List<Term> columns) throws SQLException {
         if (to.accept("(", ")")) {
-            return "()";
+            return List.of("()");
         } else if (to.is("ROLLUP", "(") || to.is("CUBE", "(") || to.is("GROUPING", "SETS")) {
             throw PgException.unsupported(to.token().upper(), "use one query for each level, and UNION ALL");
         }
-        StringJoiner sql = new StringJoiner(", ");
+        List<String> sql = new ArrayList<>();
         Set<String> computed = new HashSet<>();
         for (Term key : to.list(() -> key(columns, scope, true))) {
             for (Term term : key.detail() instanceof Term.Row row ? row.fields() : List.of(key)) {
                 boolean isConstant = term.detail() instanceof Term.Constant || term.detail() instanceof Term.Parameter;
-                sql.add(to.counted(
-                        isConstant
-                                ? "(" + term.sql() + " IS NULL)"
-                                : Casts.groupable(term).selected()));
+                boolean isColumn =
+                        term.detail() instanceof Term.Stored && !term.has(PgType.JSON) && !term.has(PgType.TIMETZ);
+                String text = isColumn || isConstant ? term.selected() : to.comparisons.key(term);
+                sql.add(to.counted(isConstant ? "(" + text + " IS NULL)" : text));
                 if (!isConstant
-                        && !(term.detail() instanceof Term.Stored)
-                        && scope.columns.stream()
-                                .noneMatch(column -> column.term().sql().equals(term.sql()))) {
+                        && !isColumn
+                        && !(text.equals(term.sql())
+                                && scope.columns.stream()
+                                        .anyMatch(column -> column.term().sql().equals(text)))) {
                     computed.add(term.sql());
                 }
             }
         }
         scope.groupKeys = computed;
-        return sql.toString();
+        return sql;
     }
 
     /** Reads the select list again, now that the keys are known. */
-    private List<Term> regrouped(int list, List<Term> written, Scope scope) throws SQLException {
+    private List<Term> regrouped(int list, List<Term> written, List<String> keys, Scope scope) throws SQLException {
         if (written.stream()
-                .allMatch(term -> scope.groupKeys.contains(term.sql())
-                        || scope.groupKeys.stream().noneMatch(term.sql()::contains))) {
+                .allMatch(term ->
+                        keys.contains(term.sql()) || scope.groupKeys.stream().noneMatch(term.sql()::contains))) {
             return written;
         }
         int end = to.at;
@@ -399,7 +440,7 @@ final class Queries {
         List<Term> columns = items(scope);
         to.at = end;
         return IntStream.range(0, columns.size())
-                .mapToObj(i -> scope.groupKeys.contains(written.get(i).sql()) ? written.get(i) : columns.get(i))
+                .mapToObj(i -> keys.contains(written.get(i).sql()) ? written.get(i) : columns.get(i))
                 .toList();
     }
 
@@ -417,9 +458,14 @@ final class Queries {
         return " ON (" + String.join(", ", sql) + ")";
     }
 
-    /** With DISTINCT ON, H2 sorts only by columns of the result. So the other keys become columns of a subquery. */
-    private Query ordered(Query query, List<SortKey> keys) {
-        boolean addsColumns = query.head().startsWith("SELECT DISTINCT ON");
+    /**
+     * With DISTINCT ON, H2 sorts only by columns of the result. In some modes it takes another key for an expression of GROUP BY. So there
+     * the other keys become columns of a subquery.
+     */
+    private Query ordered(Body body, List<SortKey> keys) {
+        Query query = body.query();
+        boolean addsColumns = query.head().startsWith("SELECT DISTINCT ON")
+                || (body.scope().isGrouped && query.head().equals("SELECT"));
         List<Term> columns = new ArrayList<>(query.columns());
         List<String> labels = new ArrayList<>(query.labels());
         StringJoiner inner = new StringJoiner(", ", " ORDER BY ", "");

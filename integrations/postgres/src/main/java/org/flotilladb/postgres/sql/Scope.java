@@ -44,7 +44,7 @@ final class Scope {
     }
 
     /** A query of WITH. */
-    record Named(String sql, List<Term> columns, List<String> labels) {}
+    record Named(String sql, List<Term> columns, List<String> labels, boolean isVolatile) {}
 
     final @Nullable Scope outer;
     final List<Relation> relations = new ArrayList<>();
@@ -56,6 +56,8 @@ final class Scope {
 
     /** The select list. H2 lets HAVING and QUALIFY use its names. */
     List<Term> outputs = List.of();
+
+    boolean isGrouped;
 
     /** The GROUP BY expressions that are no columns. */
     Set<String> groupKeys = Set.of();

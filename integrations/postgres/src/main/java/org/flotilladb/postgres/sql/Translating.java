@@ -48,6 +48,12 @@ final class Translating {
 
     boolean hasWildcard;
 
+    /** How many calls such as random() were read, also by naming a query of WITH that has one. */
+    int volatileCalls;
+
+    /** Those queries of WITH. */
+    final Set<String> usedQueries = new HashSet<>();
+
     /** The index of the next token. */
     int at;
 
@@ -180,6 +186,13 @@ final class Translating {
 
     private static PgException tooComplex() {
         return new PgException("54001", "the statement is too complex: split it, or nest its expressions less");
+    }
+
+    /** PostgreSQL runs such a subquery once, and H2 for each row or use, with other values each time. */
+    static PgException repeatedVolatile() {
+        return PgException.unsupported(
+                "random() or a similar function in this subquery",
+                "store the rows of the subquery in a temporary table first");
     }
 
     /** A quoted name that no other table or column of the translation has, so that none hides another. */

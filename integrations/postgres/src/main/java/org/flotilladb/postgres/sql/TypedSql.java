@@ -1,7 +1,5 @@
 package org.flotilladb.postgres.sql;
 
-import org.flotilladb.engine.postgres.PgFunctions;
-
 import java.sql.PreparedStatement;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
@@ -12,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.flotilladb.engine.TokenList;
+import org.flotilladb.engine.postgres.PgFunctions;
 import org.flotilladb.engine.postgres.PgInterval;
 import org.flotilladb.engine.postgres.TimeText;
 import org.flotilladb.postgres.value.BinaryFormat;
@@ -230,7 +229,8 @@ public final class TypedSql {
     public void bind(PreparedStatement statement, List<@Nullable Object> values) throws SQLException {
         for (Map.Entry<Integer, Integer> parameter : parameters.numbers.entrySet()) {
             Object value = values.get(parameter.getKey());
-            if (value instanceof PgInterval || value instanceof Object[]) { statement.setObject(parameter.getValue(), PgFunctions.toValue(value));
+            if (value instanceof PgInterval || value instanceof Object[]) {
+                statement.setObject(parameter.getValue(), PgFunctions.toValue(value));
             } else if (value instanceof byte[] bytes
                     && Objects.requireNonNullElse(parameters.bound.get(parameter.getKey()), WireType.TEXT)
                             .element()

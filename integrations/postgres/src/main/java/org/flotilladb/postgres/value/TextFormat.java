@@ -7,7 +7,6 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.ArrayText;
-import org.flotilladb.engine.postgres.PgInterval;
 import org.flotilladb.engine.postgres.ScalarText;
 import org.flotilladb.postgres.wire.PgException;
 import org.jspecify.annotations.Nullable;
