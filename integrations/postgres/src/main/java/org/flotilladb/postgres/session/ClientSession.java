@@ -144,7 +144,7 @@ public final class ClientSession implements AutoCloseable {
             StatementPlan plan = planner.plan(statements.get(i), List.of());
             ClientPortal portal = new ClientPortal(plan, List.of(), new BitSet(), memory);
             try {
-                if (!parameterOids(plan).isEmpty()) {
+                if (!plan.parameterOids().isEmpty()) {
                     throw new PgException("42P02", "the statement has parameters: send it with their values");
                 }
                 boolean isLast = i == statements.size() - 1;
@@ -188,7 +188,7 @@ public final class ClientSession implements AutoCloseable {
         String name = message.string();
         StatementPlan plan = runnable(objects.statement(message.string()));
         TypedSql sql = plan.sql();
-        int expected = parameterOids(plan).size();
+        int expected = plan.parameterOids().size();
         BitSet binary = formats(message, expected);
         int count = message.count(Integer.BYTES);
         if (count != expected) {
@@ -236,7 +236,7 @@ public final class ClientSession implements AutoCloseable {
             return;
         }
         StatementPlan plan = objects.statement(message.string());
-        List<Integer> oids = parameterOids(plan);
+        List<Integer> oids = plan.parameterOids();
         MessageBody description = new MessageBody().int16(oids.size());
         oids.forEach(description::int32);
         out.send('t', description);
@@ -276,11 +276,6 @@ public final class ClientSession implements AutoCloseable {
             throw new PgException("08P01", "the message " + message.type() + " must name a statement or a portal");
         }
         return kind == 'P';
-    }
-
-    private static List<Integer> parameterOids(StatementPlan plan) {
-        TypedSql sql = plan.sql();
-        return sql == null ? List.of() : sql.parameterOids();
     }
 
     private StatementPlan runnable(StatementPlan plan) throws PgException {

@@ -13,6 +13,12 @@ interface StatementPlan {
     @Nullable
     TypedSql sql();
 
+    /** The types that the client is told. */
+    default List<Integer> parameterOids() {
+        TypedSql sql = sql();
+        return sql == null ? List.of() : sql.parameterOids();
+    }
+
     /** Null if it returns no rows. */
     @Nullable
     List<ResultColumn> columns();

@@ -31,6 +31,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Values in PostgreSQL's binary format, with the same classes as in {@link TextFormat}. */
 public final class BinaryFormat {
+    public static final int OID_ARRAY = 1028;
+
+    /** The type of the catalog's numbers, which has the format of an integer. */
+    private static final int OID = 26;
+
     private static final LocalDateTime EPOCH = TimeText.EPOCH;
     private static final long EPOCH_SECONDS = EPOCH.toEpochSecond(ZoneOffset.UTC);
     private static final long MICROS_PER_SECOND = 1_000_000;
@@ -150,7 +155,8 @@ public final class BinaryFormat {
         ClientMessage array = new ClientMessage('\0', bytes);
         int dimensions = array.int32();
         array.int32();
-        WireType element = WireType.withOid(array.int32());
+        int elementOid = array.int32();
+        WireType element = WireType.withOid(elementOid == OID ? PgType.INT4.oid : elementOid);
         int count = dimensions == 0 ? 0 : array.int32();
         // Some drivers count from 0, and mean the same.
         if (dimensions != 0 && (dimensions != 1 || (array.int32() & ~1) != 0)) {
