@@ -5,7 +5,6 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,14 +26,12 @@ public final class CatalogDatabase implements AutoCloseable {
 
     public static final Set<String> FUNCTIONS = CatalogFunctions.METHODS.keySet();
 
-    /** PostgreSQL's own objects have lower numbers. */
-    private static final long FIRST_OID = 16_384;
-
     private final MemoryAccount memory;
     private final Connection owner;
     private final Connection reader;
     private final TableShapes tables;
     private @Nullable CatalogRows loaded;
+    private boolean isComplete;
     private long loadedBytes;
 
     public CatalogDatabase(MemoryAccount memory) throws SQLException {
@@ -42,22 +39,24 @@ public final class CatalogDatabase implements AutoCloseable {
         // Other code in this process could reach the database by its name, so the name and the passwords are random.
         String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DATABASE_TO_LOWER=TRUE";
         owner = connect(
-                url + ";DB_CLOSE_ON_EXIT=FALSE;DEFAULT_NULL_ORDERING=HIGH",
+                url + ";DB_CLOSE_ON_EXIT=FALSE;BUILTIN_ALIAS_OVERRIDE=TRUE;DEFAULT_NULL_ORDERING=HIGH",
                 "owner",
                 UUID.randomUUID().toString());
         try (Statement setup = owner.createStatement()) {
             String password = UUID.randomUUID().toString();
-            setup.execute("RUNSCRIPT FROM 'classpath:/org/flotilladb/postgres/catalog/catalog.sql'");
             for (Map.Entry<String, String> function : CatalogFunctions.METHODS.entrySet()) {
                 setup.execute("CREATE ALIAS " + function.getKey() + " FOR '" + CatalogFunctions.class.getName() + "."
                         + function.getValue() + "'");
             }
             setup.execute("CREATE SCHEMA flotilla");
             for (Map.Entry<String, String> function : PgFunctions.METHODS.entrySet()) {
-                setup.execute("CREATE ALIAS flotilla." + function.getKey() + " DETERMINISTIC FOR '"
-                        + PgFunctions.class.getName() + "." + function.getValue() + "'");
+                Class<?> owning = function.getValue().equals("flag") ? CatalogFunctions.class : PgFunctions.class;
+                setup.execute("CREATE ALIAS flotilla." + function.getKey() + " FOR '" + owning.getName() + "."
+                        + function.getValue() + "'");
             }
-            setup.execute("CREATE USER reader PASSWORD '" + password + "'; GRANT SELECT ON SCHEMA public TO reader");
+            setup.execute("RUNSCRIPT FROM 'classpath:/org/flotilladb/postgres/catalog/catalog.sql'");
+            setup.execute("CREATE USER reader PASSWORD '" + password + "'");
+            setup.execute("GRANT SELECT ON SCHEMA public TO reader; GRANT SELECT ON SCHEMA standard TO reader");
             replace(
                     "pg_type",
                     WireType.all().stream().map(CatalogDatabase::typeRow).toList());
@@ -75,12 +74,14 @@ public final class CatalogDatabase implements AutoCloseable {
 
     private static List<@Nullable Object> typeRow(WireType type) {
         int other = new WireType(type.element(), !type.isArray()).oid();
+        String name = type.catalogName();
         return Arrays.asList(
                 type.oid(),
-                type.catalogName(),
+                name,
                 type.isArray() ? 0 : other,
                 type.isArray() ? other : 0,
-                type.isArray() ? "pg_catalog.array_in" : "");
+                type.isArray() ? "array_in" : name + (name.matches("bool|.*\\d|text|.*char|bytea") ? "in" : "_in"),
+                CatalogRows.collation(type));
     }
 
     public TableShapes tables() {
@@ -100,28 +101,29 @@ public final class CatalogDatabase implements AutoCloseable {
     public void refresh(Connection session, NameRules rules, String database, List<String> searchPath)
             throws SQLException {
         long beforeBytes = memory.borrowedBytes();
-        CatalogRows earlier = loaded;
-        CatalogRows rows = earlier == null
-                ? new CatalogRows(session, rules, memory, database, Map.of(), FIRST_OID)
-                : new CatalogRows(session, rules, memory, database, earlier.oids, earlier.lastOid);
+        CatalogRows earlier = isComplete ? loaded : null;
+        CatalogRows rows = new CatalogRows(session, rules, memory, database, searchPath, loaded);
         long sizeBytes = memory.borrowedBytes() - beforeBytes;
         memory.repayTo(beforeBytes);
         memory.keep(sizeBytes);
         memory.release(loadedBytes);
         loadedBytes = sizeBytes;
         // After a failure, the next call replaces all tables.
-        loaded = null;
+        loaded = rows;
+        isComplete = false;
         for (Map.Entry<String, List<List<@Nullable Object>>> table : rows.tables.entrySet()) {
             if (earlier == null || !table.getValue().equals(earlier.tables.get(table.getKey()))) {
                 replace(table.getKey(), table.getValue());
             }
         }
-        replace(
-                "port_path",
-                searchPath.stream()
-                        .map(name -> Collections.<@Nullable Object>singletonList(name))
-                        .toList());
-        loaded = rows;
+        isComplete = true;
+    }
+
+    /** Runs a query of {@link #reader}, and returns an upper limit for the memory of its result. */
+    public long execute(PreparedStatement query, CatalogLimits limits) throws SQLException {
+        return loaded == null
+                ? limits.execute(query)
+                : ScopedValue.where(CatalogFunctions.ROWS, loaded).call(() -> limits.execute(query));
     }
 
     private void replace(String table, List<List<@Nullable Object>> rows) throws SQLException {

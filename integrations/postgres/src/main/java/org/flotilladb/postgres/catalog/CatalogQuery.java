@@ -1,115 +1,86 @@
 package org.flotilladb.postgres.catalog;
 
+import java.sql.SQLException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.sql.NameRules;
 import org.flotilladb.postgres.wire.PgException;
+import org.h2.api.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query of PostgreSQL's catalog. It runs in the port's process, outside the limits of sessions, so it may use only a few functions,
- * and nothing with which a short text could build a huge value.
+ * A statement that names PostgreSQL's catalog. It runs in the port's process, outside the limits of sessions, so it may use only a few
+ * functions, and nothing with which a short text could build a huge value.
  */
 public final class CatalogQuery {
+    static final Set<String> CLAUSES = words("SELECT FROM WHERE GROUP ORDER HAVING");
+    static final Set<String> FUNCTIONS = words("""
+            CAST EXISTS COALESCE NULLIF LOWER UPPER COUNT MIN MAX BOOL_AND ARRAY_AGG ARRAY ARRAY_TO_STRING JSON_OBJECT CURRENT_SCHEMA
+            CURRENT_DATABASE VERSION""");
+
     private static final int MAX_CHARS = 4000;
     private static final int MAX_PARAMETER_CHARS = 500;
+
+    /** H2 plans a subquery after FROM again for each level around it, and cannot cancel that. */
+    private static final int MAX_DERIVED_TABLES = 4;
+
     private static final String ALTERNATIVE =
             "use \\dn, \\dt, \\dv and \\d NAME, or Flotilla's own views such as INFORMATION_SCHEMA.INDEXES";
 
-    private static final Set<String> TABLES = Set.of(
-            "pg_namespace",
-            "pg_class",
-            "pg_attribute",
-            "pg_attrdef",
-            "pg_index",
-            "pg_constraint",
-            "pg_type",
-            "pg_am",
-            "pg_collation");
-
-    /** They describe features that Flotilla lacks, so a query that names one has no rows. */
-    private static final Set<String> EMPTY_TABLES =
-            Set.of("pg_policy", "pg_statistic_ext", "pg_publication", "pg_inherits", "pg_trigger", "pg_extension");
+    private static final Set<String> TABLES = words("""
+            pg_am pg_attrdef pg_attribute pg_class pg_collation pg_constraint pg_description pg_enum pg_extension pg_index pg_inherits
+            pg_namespace pg_opclass pg_policy pg_publication pg_publication_rel pg_sequence pg_statistic_ext pg_tablespace pg_trigger pg_type""");
 
     /** Tools ask for these, and should learn the alternative. */
-    private static final Set<String> MISSING_TABLES = Set.of(
-            "pg_tables",
-            "pg_views",
-            "pg_indexes",
-            "pg_database",
-            "pg_roles",
-            "pg_user",
-            "pg_settings",
-            "pg_proc",
-            "pg_stat_activity");
+    private static final Set<String> MISSING_TABLES = words("""
+            pg_database pg_depend pg_indexes pg_locks pg_matviews pg_proc pg_range pg_roles pg_sequences pg_settings pg_stat_activity
+            pg_stat_user_tables pg_tables pg_user pg_views""");
 
-    private static final Set<String> BEFORE_PARENTHESIS = Set.of(
-            "SELECT",
-            "DISTINCT",
-            "WHERE",
-            "ON",
-            "AND",
-            "OR",
-            "NOT",
-            "IN",
-            "ANY",
-            "ALL",
-            "EXISTS",
-            "VALUES",
-            "UNION",
-            "BY",
-            "HAVING",
-            "CASE",
-            "WHEN",
-            "THEN",
-            "ELSE",
-            "CAST",
-            "COALESCE",
-            "NULLIF",
-            "LOWER",
-            "UPPER",
-            "COUNT",
-            "MIN",
-            "MAX",
-            "USING",
-            "CURRENT_SCHEMA",
-            "CURRENT_DATABASE",
-            "CURRENT_SETTING",
-            "VERSION");
+    private static final Set<String> VIEWS = words("columns key_column_usage schemata table_constraints tables");
 
-    private static final Set<String> OPERATORS = Set.of("~", "=", "<>", "<", "<=", ">", ">=");
-    private static final Set<String> CLAUSES = Set.of("SELECT", "FROM", "WHERE", "GROUP", "ORDER", "HAVING");
-    private static final Map<String, String> TYPES =
-            Map.of("oid", "BIGINT", "name", "VARCHAR", "char", "VARCHAR", "regproc", "VARCHAR");
+    /** Flotilla has views with these names too, but their rows spell names and types in another way. */
+    private static final Set<String> MISSING_VIEWS = words("""
+            check_constraints collations column_privileges constraint_column_usage domain_constraints domains element_types
+            information_schema_catalog_name parameters referential_constraints routines sequences table_privileges triggers views""");
+
+    private static final Set<String> BEFORE_PARENTHESIS =
+            words("SELECT DISTINCT FROM JOIN WHERE ON AND OR NOT IN ANY ALL UNION BY HAVING CASE WHEN THEN ELSE USING");
+
+    /** With these, each subquery after FROM could multiply the size of a value. */
+    private static final Set<String> JOINERS = words("|| [ ARRAY_TO_STRING JSON_OBJECT");
 
     private final TokenList in;
 
-    /** The names after FROM, JOIN and the commas of a FROM clause that belong to the catalog. */
+    /** Those of pg_catalog. */
     private final Set<String> tables = new HashSet<>();
 
-    private boolean hasDerivedTable;
+    /** Those of information_schema. */
+    private final Set<String> views = new HashSet<>();
+
+    private int derivedTables;
 
     private CatalogQuery(TokenList in) {
         this.in = in;
         Deque<Boolean> outerLevels = new ArrayDeque<>();
         boolean isInFrom = false;
+        boolean isTable = false;
         for (int i = 0; i < in.size(); i++) {
-            boolean isTable = in.is(i - 1, "JOIN")
+            isTable = in.is(i - 1, "JOIN")
                     || in.is(i - 1, "TABLE")
-                    || (isInFrom && (in.is(i - 1, "FROM") || in.is(i - 1, ",")));
-            if (isTable) {
+                    || (isInFrom && (in.is(i - 1, "FROM") || in.is(i - 1, ",")))
+                    || (isTable && (in.is(i - 1, "(") || in.is(i - 1, "ONLY")));
+            if (in.is(i + 1, ".") || isTable) {
                 addTable(i);
             }
             if (in.is(i, "(")) {
+                derivedTables += isTable ? 1 : 0;
                 outerLevels.push(isInFrom);
                 isInFrom = false;
             } else if (in.is(i, ")")) {
@@ -120,73 +91,126 @@ public final class CatalogQuery {
         }
     }
 
-    /** Returns null if the query names no table of the catalog. */
+    /** Returns null if the statement names no table of the catalog. */
     public static @Nullable CatalogQuery of(TokenList tokens) {
         CatalogQuery query = new CatalogQuery(tokens);
-        return query.tables.isEmpty() ? null : query;
+        return query.tables.isEmpty() && query.views.isEmpty() ? null : query;
     }
 
-    private void addTable(int index) {
-        hasDerivedTable |= in.is(index, "(") || in.is(index, "VALUES");
-        String name = name(index);
-        if (isStandardView(index) || (name.equals("pg_catalog") && in.is(index + 1, "."))) {
-            tables.add(isStandardView(index) ? "pg_class" : name(index + 2));
-        } else if (TABLES.contains(name) || EMPTY_TABLES.contains(name) || MISSING_TABLES.contains(name)) {
-            tables.add(name);
-        }
+    static Set<String> words(String text) {
+        return Set.of(text.split("\\s+"));
     }
 
-    private String name(int index) {
+    /** Empty if the token is no name. */
+    static String name(TokenList in, int index) {
         return in.at(index).isName() ? NameRules.written(in.at(index)) : "";
     }
 
-    private boolean isStandardView(int index) {
-        return in.is(index + 1, ".")
-                && name(index).equals("information_schema")
-                && Set.of("tables", "columns").contains(name(index + 2));
-    }
-
-    public boolean hasNoRows() {
-        return !Collections.disjoint(tables, EMPTY_TABLES);
+    private void addTable(int index) {
+        String name = name(in, index);
+        String member = name(in, index + 2);
+        if (!in.is(index + 1, ".")) {
+            if (TABLES.contains(name) || MISSING_TABLES.contains(name)) {
+                tables.add(name);
+            }
+        } else if (name.equals("pg_catalog") && member.startsWith("pg_") && !in.is(index + 3, "(")) {
+            tables.add(member);
+        } else if (name.equals("information_schema") && (VIEWS.contains(member) || MISSING_VIEWS.contains(member))) {
+            views.add(member);
+        }
     }
 
     /** Whether the result is the same in each database. */
     public boolean isConstant() {
-        return tables.equals(Set.of("pg_type"));
+        boolean looksUp = IntStream.range(0, in.size())
+                .mapToObj(i -> name(in, i))
+                .anyMatch(name ->
+                        CatalogFunctions.METHODS.containsKey(name) || CatalogRewriter.REFERENCES.contains(name));
+        return takesOids() || (tables.equals(Set.of("pg_type")) && views.isEmpty() && !looksUp);
+    }
+
+    /** Whether the client must be told that the only parameter is an array of OIDs. */
+    public boolean takesOids() {
+        return CatalogRewriter.isTypeTree(in);
     }
 
     /** Returns the query for the private database. */
     public TokenList rewritten() throws PgException {
-        for (String table : tables) {
-            if (!TABLES.contains(table)) {
-                throw PgException.unsupported("the table pg_catalog." + table, ALTERNATIVE);
+        for (String view : views) {
+            if (!VIEWS.contains(view)) {
+                throw PgException.unsupported(
+                        "the view information_schema." + view,
+                        "write \"INFORMATION_SCHEMA\"." + view
+                                + " for that of Flotilla, which has names as they are stored");
             }
         }
-        if (TokenList.text(in.range(0, in.size())).length() > MAX_CHARS) {
-            throw PgException.unsupported(
-                    "a query of the catalog with more than " + MAX_CHARS + " characters", ALTERNATIVE);
-        }
-        List<SqlToken> out = new ArrayList<>();
-        for (int i = 0; i < in.size(); ) {
-            i = rewrite(i, out);
-        }
+        // SQLAlchemy writes the schema before each name.
+        boolean isShort = in.text().replace("pg_catalog.", "").length() <= MAX_CHARS;
+        require(takesOids() || isShort, "more than " + MAX_CHARS + " characters");
+        TokenList result = CatalogRewriter.rewritten(in);
         // The rewriting removes tokens, so only its result shows what H2 will see.
-        new CatalogQuery(new TokenList(out)).checkHarmless();
-        return new TokenList(out);
+        new CatalogQuery(result).check();
+        return result;
     }
 
-    private void checkHarmless() throws PgException {
-        if (hasDerivedTable || in.has("WITH") || in.has("@") || !in.is(0, "SELECT")) {
-            throw PgException.unsupported(
-                    "a query of the catalog with WITH, a variable or a subquery in FROM", ALTERNATIVE);
+    private void check() throws PgException {
+        for (String table : tables) {
+            require(TABLES.contains(table), "the table " + table);
         }
+        require(
+                in.is(0, "SELECT") && !in.has("WITH") && !in.has("TABLE") && !in.has("@"),
+                "anything but a plain SELECT");
+        require(derivedTables <= MAX_DERIVED_TABLES, "more than " + MAX_DERIVED_TABLES + " subqueries after FROM");
         for (int i = 0; i < in.size(); i++) {
-            boolean isCall = in.at(i).isName() && in.is(i + 1, "(") && !in.isIn(i, BEFORE_PARENTHESIS);
-            if (in.at(i).hasEscapes() || (isCall && !CatalogFunctions.METHODS.containsKey(name(i)))) {
-                throw PgException.unsupported(
-                        PgException.quote(in.at(i).text()) + " in a query of the catalog", ALTERNATIVE);
-            }
+            boolean isCall =
+                    in.at(i).isName() && in.is(i + 1, "(") && !in.isIn(i, BEFORE_PARENTHESIS) && !in.isIn(i, FUNCTIONS);
+            boolean multiplies = derivedTables > 0 && in.isIn(i, JOINERS) && !in.is(i - 3, "ANY", "(", "ARRAY");
+            require(
+                    !in.at(i).hasEscapes()
+                            && !multiplies
+                            && (!isCall || CatalogFunctions.METHODS.containsKey(name(in, i))),
+                    PgException.quote(in.at(i).text()));
         }
+        // The tables of pg_catalog lack columns. R2DBC sends this wildcard, and reads only the name and the number.
+        if (!tables.isEmpty()
+                && !in.is(0, "SELECT", "oid", ",", "*", "FROM", "pg_type", "WHERE", "typname", "IN")
+                && IntStream.range(0, in.size()).anyMatch(this::isWildcard)) {
+            throw PgException.unsupported("* in a query of pg_catalog", "name the columns");
+        }
+    }
+
+    private boolean isWildcard(int index) {
+        return in.is(index, "*")
+                && in.isIn(index - 1, Set.of("SELECT", "DISTINCT", "ALL", ",", "."))
+                && !in.is(index - 3, "EXISTS", "(", "SELECT");
+    }
+
+    /** An operand whose type only H2 has would get H2's regular expressions, which nothing can cancel. */
+    public static void checkTranslation(String sql) throws PgException {
+        require(
+                SqlToken.stream(sql).noneMatch(token -> token.is("~") || token.is("REGEXP")),
+                "this regular expression");
+    }
+
+    private static void require(boolean isSupported, String what) throws PgException {
+        if (!isSupported) {
+            throw PgException.unsupported("a statement for the catalog with " + what, ALTERNATIVE);
+        }
+    }
+
+    /** PostgreSQL may well have a column that is missing here, and can join the catalog with other tables. */
+    public static SQLException explained(SQLException e) {
+        return switch (e.getErrorCode()) {
+            case ErrorCode.COLUMN_NOT_FOUND_1 ->
+                PgException.unsupported("a column of this query of the catalog", ALTERNATIVE);
+            case ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1,
+                    ErrorCode.TABLE_OR_VIEW_NOT_FOUND_WITH_CANDIDATES_2,
+                    ErrorCode.SCHEMA_NOT_FOUND_1 ->
+                PgException.unsupported("a query of both the catalog and other tables", "send two queries");
+            case ErrorCode.SYNTAX_ERROR_1, ErrorCode.SYNTAX_ERROR_2, ErrorCode.FUNCTION_NOT_FOUND_1 ->
+                PgException.unsupported("an operator of this query of the catalog", ALTERNATIVE);
+            default -> e;
+        };
     }
 
     /** A query may use a parameter many times. */
@@ -208,51 +232,5 @@ public final class CatalogQuery {
                 + (value instanceof byte[] bytes
                         ? bytes.length
                         : String.valueOf(value).length());
-    }
-
-    /** Returns the index of the first token that it has not used. */
-    private int rewrite(int i, List<SqlToken> out) throws PgException {
-        if (name(i).equals("pg_catalog") && in.is(i + 1, ".")) {
-            return i + 2;
-        } else if (isStandardView(i)) {
-            out.add(TokenList.name("port_" + name(i + 2)));
-            return i + 3;
-        } else if (in.is(i, "OPERATOR", "(", "pg_catalog", ".") && in.isIn(i + 4, OPERATORS) && in.is(i + 5, ")")) {
-            out.add(in.at(i + 4));
-            return i + 6;
-        } else if (in.is(i - 2, "LEFT", "JOIN", "(", "select", "ns", ".", "oid", "as", "nspoid")) {
-            // pgjdbc 42.7.13 ranks the schemas of types with the same name, and the port has no such types.
-            out.add(TokenList.name("port_ranks"));
-            return in.next(i);
-        } else if (in.is(i, "COLLATE", "pg_catalog", ".", "default")) {
-            return i + 4;
-        } else if (in.is(i, "::")) {
-            return rewriteCast(i, in.is(i + 1, "pg_catalog", ".") ? i + 3 : i + 1, out);
-        }
-        out.add(in.at(i));
-        return i + 1;
-    }
-
-    private int rewriteCast(int cast, int type, List<SqlToken> out) {
-        String name = name(type);
-        boolean isOfString = in.at(cast - 1).kind() != SqlToken.Kind.WORD;
-        if ((name.equals("regclass") || name.equals("regtype")) && !out.isEmpty()) {
-            // A cast of a string finds the number, and that of a column shows the name.
-            int operand = Math.max(0, out.size() - (isOfString ? 1 : cast - in.nameStart(cast - 1)));
-            boolean isClass = name.equals("regclass");
-            String function = isOfString
-                    ? (isClass ? "port_class_oid" : "to_regtype")
-                    : isClass ? "port_class_name" : "format_type";
-            out.addAll(operand, TokenList.added(function + "("));
-            out.addAll(TokenList.added(isOfString || isClass ? ")" : ", NULL)"));
-            return type + 1;
-        }
-        out.add(in.at(cast));
-        String replacement = TYPES.get(name);
-        if (replacement == null) {
-            return type;
-        }
-        out.addAll(TokenList.added(replacement));
-        return type + 1;
     }
 }

@@ -22,6 +22,7 @@ import org.flotilladb.postgres.sql.StatementKind;
 import org.flotilladb.postgres.sql.Surroundings;
 import org.flotilladb.postgres.sql.TableShapes;
 import org.flotilladb.postgres.sql.TypedSql;
+import org.flotilladb.postgres.value.BinaryFormat;
 import org.flotilladb.postgres.value.ResultColumn;
 import org.flotilladb.postgres.wire.MemoryAccount;
 import org.flotilladb.postgres.wire.MessageOutput;
@@ -77,14 +78,15 @@ final class StatementPlanner implements AutoCloseable {
         if (command != null) {
             return command;
         }
-        CatalogQuery query = StatementKind.of(tokens) == StatementKind.QUERY ? CatalogQuery.of(tokens) : null;
-        if (query != null && query.hasNoRows()) {
-            return SessionCommands.withoutRows(List.of());
-        }
+        CatalogQuery query = CatalogQuery.of(tokens);
         if (query != null) {
             TokenList rewritten = query.rewritten();
             catalog = catalog != null ? catalog : new CatalogDatabase(memory);
-            return new CatalogPlan(catalog, rewritten, declaredOids, query.isConstant());
+            try {
+                return new CatalogPlan(catalog, query, rewritten, declaredOids);
+            } catch (SQLException e) {
+                throw CatalogQuery.explained(e);
+            }
         }
         login.checkRights();
         return new DatabasePlan(tokens, declaredOids);
@@ -200,8 +202,11 @@ final class StatementPlanner implements AutoCloseable {
             if (path.equals(settings.storedPath()) && sql.isCurrent(now)) {
                 return;
             }
-            TypedSql fresh =
-                    TypedSql.of(ClientText.split(written, rules, memory).getFirst(), sql.parameterOids(), now);
+            TypedSql fresh = TypedSql.of(
+                    ClientText.split(written, shapes == tables ? rules : CatalogDatabase.RULES, memory)
+                            .getFirst(),
+                    sql.parameterOids(),
+                    now);
             if (!fresh.replaces(sql)) {
                 throw new PgException("0A000", PgException.STALE_PLAN);
             }
@@ -375,12 +380,21 @@ final class StatementPlanner implements AutoCloseable {
     private final class CatalogPlan extends JdbcPlan {
         private final CatalogDatabase database;
         private final boolean isConstant;
+        private final boolean takesOids;
 
-        CatalogPlan(CatalogDatabase database, TokenList tokens, List<Integer> declaredOids, boolean isConstant)
+        CatalogPlan(CatalogDatabase database, CatalogQuery query, TokenList rewritten, List<Integer> declaredOids)
                 throws SQLException {
-            super(database.reader(), database.tables(), tokens, declaredOids);
+            super(database.reader(), database.tables(), rewritten, declaredOids);
             this.database = database;
-            this.isConstant = isConstant;
+            isConstant = query.isConstant();
+            takesOids = query.takesOids();
+            CatalogQuery.checkTranslation(sql().text());
+        }
+
+        /** asyncpg would ask the catalog about an array of integers, and so never finish asking. */
+        @Override
+        public List<Integer> parameterOids() {
+            return takesOids ? List.of(BinaryFormat.OID_ARRAY) : super.parameterOids();
         }
 
         @Override
@@ -389,12 +403,16 @@ final class StatementPlanner implements AutoCloseable {
             if (!isConstant) {
                 database.refresh(login.connection(), rules, login.database(), settings.searchPath());
             }
-            return runPrepared(parameters);
+            try {
+                return runPrepared(parameters);
+            } catch (SQLException e) {
+                throw CatalogQuery.explained(e);
+            }
         }
 
         @Override
         long execute(PreparedStatement statement) throws SQLException {
-            return catalogLimits.execute(statement);
+            return database.execute(statement, catalogLimits);
         }
     }
 }
