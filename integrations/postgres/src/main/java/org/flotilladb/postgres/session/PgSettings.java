@@ -52,14 +52,16 @@ final class PgSettings {
             "server_encoding", "UTF8",
             "integer_datetimes", "on",
             "in_hot_standby", "off",
+            "default_table_access_method", "heap",
             "is_superuser", "off",
             "max_identifier_length", "256");
 
     /** A client may set these only to a value that means the same. */
     private static final Map<String, List<String>> CONFIRMED = Map.of(
-            "client_encoding", List.of("UTF8", "utf-?8|unicode|sql_ascii"),
+            "client_encoding", List.of("UTF8", "'?(utf-?8|unicode|sql_ascii)'?"),
             "datestyle", List.of("ISO, MDY", "iso(, ?(mdy|dmy|ymd))?"),
             "intervalstyle", List.of("postgres", "postgres"),
+            "jit", List.of("off", "off|false"),
             "bytea_output", List.of("hex", "hex"),
             "extra_float_digits", List.of("3", "[123]"),
             "standard_conforming_strings", List.of("on", "on|true"));

@@ -2,6 +2,7 @@ package org.flotilladb.postgres.session;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -78,10 +79,6 @@ final class SessionCommands {
         return new Command(null, true, () -> done(""));
     }
 
-    static StatementPlan withoutRows(List<String> columns) {
-        return new Command(columns.stream().map(ResultColumn::text).toList(), false, () -> done("SELECT 0"));
-    }
-
     /** Returns null if the statement is for the database. */
     @Nullable
     StatementPlan parse(TokenList in) throws PgException {
@@ -107,6 +104,15 @@ final class SessionCommands {
             case "RESET" -> withName(settingName(in), verb, this::reset);
             case "SET" -> set(in);
             case "SHOW" -> show(in);
+            case "SELECT" -> calls(in);
+            case "CLOSE" -> {
+                if (in.size() != 2 || !in.is(1, "ALL")) {
+                    throw PgException.unsupported(verb, CURSOR);
+                }
+                yield withName("", "CLOSE CURSOR ALL", _ -> objects.closePortals());
+            }
+            // No session can listen.
+            case "UNLISTEN" -> withName(in.size() == 2 && in.is(1, "*") ? "" : lastName(in, 1, "*"), verb, _ -> {});
             default -> null;
         };
     }
@@ -260,20 +266,79 @@ final class SessionCommands {
             return null;
         }
         String name = settingName(in);
-        return new Command(List.of(ResultColumn.text(name.equals("timezone") ? "TimeZone" : name)), false, () -> {
-            Iterator<String> value = List.of(setting(name)).iterator();
-            return new StatementPlan.Outcome() {
-                @Override
-                public Object @Nullable [] nextRow() {
-                    return value.hasNext() ? new Object[] {value.next()} : null;
-                }
+        return new Command(
+                List.of(ResultColumn.text(name.equals("timezone") ? "TimeZone" : name)),
+                false,
+                () -> row(List.of(setting(name)), "SHOW"));
+    }
 
-                @Override
-                public String tag(long sentRows) {
-                    return "SHOW";
-                }
-            };
+    private static StatementPlan.Outcome row(List<String> values, String tag) {
+        Iterator<List<String>> rows = List.of(values).iterator();
+        return new StatementPlan.Outcome() {
+            @Override
+            public Object @Nullable [] nextRow() {
+                return rows.hasNext() ? rows.next().toArray() : null;
+            }
+
+            @Override
+            public String tag(long sentRows) {
+                return tag;
+            }
+        };
+    }
+
+    private interface Call {
+        String run() throws SQLException;
+    }
+
+    /** A SELECT of nothing but functions of the session, as asyncpg sends it. Returns null for any other query. */
+    private @Nullable StatementPlan calls(TokenList in) {
+        List<ResultColumn> columns = new ArrayList<>();
+        List<Call> calls = new ArrayList<>();
+        for (int end = 0; end < in.size(); ) {
+            int at = in.is(end + 1, "pg_catalog", ".") ? end + 3 : end + 1;
+            Call call = call(in, at);
+            if (call == null) {
+                return null;
+            }
+            end = in.next(at + 1);
+            boolean hasAlias = in.is(end, "AS") && in.at(end + 1).isName();
+            columns.add(ResultColumn.text(NameRules.written(in.at(hasAlias ? end + 1 : at))));
+            calls.add(call);
+            end += hasAlias ? 2 : 0;
+            if (end < in.size() && !in.is(end, ",")) {
+                return null;
+            }
+        }
+        return new Command(columns, false, () -> {
+            List<String> values = new ArrayList<>();
+            for (Call call : calls) {
+                values.add(call.run());
+            }
+            return row(values, "SELECT 1");
         });
+    }
+
+    private @Nullable Call call(TokenList in, int at) {
+        if (in.is(at, "pg_advisory_unlock_all", "(", ")")) {
+            // No session can hold such a lock.
+            return () -> "";
+        } else if (in.is(at, "current_setting", "(")
+                && in.string(at + 2) instanceof String name
+                && in.is(at + 3, ")")) {
+            return () -> setting(name);
+        } else if (in.is(at, "set_config", "(")
+                && in.string(at + 2) instanceof String name
+                && in.is(at + 3, ",")
+                && in.string(at + 4) instanceof String value
+                && (in.is(at + 5, ",", "TRUE", ")") || in.is(at + 5, ",", "FALSE", ")"))) {
+            boolean isLocal = in.is(at + 6, "TRUE");
+            return () -> {
+                settings.set(NameRules.lower(name), value, isLocal);
+                return setting(name);
+            };
+        }
+        return null;
     }
 
     /** The value for SHOW and {@code current_setting}. */
