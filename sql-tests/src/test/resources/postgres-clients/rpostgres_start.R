@@ -1,0 +1,5 @@
+db <- DBI::dbConnect(RPostgres::Postgres())
+DBI::dbExecute(db, "CREATE TABLE r_ships (id int PRIMARY KEY)")
+stopifnot("r_ships" %in% DBI::dbListTables(db), DBI::dbExistsTable(db, "r_ships"))
+DBI::dbExecute(db, "DROP TABLE r_ships")
+DBI::dbDisconnect(db)
