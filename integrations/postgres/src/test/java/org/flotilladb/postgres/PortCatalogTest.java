@@ -59,6 +59,7 @@ class PortCatalogTest {
                 CREATE TABLE fleet.boats (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, "Name" VARCHAR(9) DEFAULT 'x' NOT NULL,
                     sizes NUMERIC(5,1) ARRAY, home INT, CONSTRAINT at_home FOREIGN KEY (home) REFERENCES public.ports ON DELETE CASCADE,
                     CONSTRAINT positive CHECK (home > 0));
+                CREATE UNIQUE INDEX one_at_home ON fleet.boats ("Name") WHERE home = 1;
                 CREATE INDEX by_name ON fleet.boats (LOWER("Name"), home DESC)""");
         ProcessBuilder psql = new ProcessBuilder(
                         "psql", "-X", "-w", "-c", "\\dn", "-c", "\\dt", "-c", "\\d fleet.boats", "-c", "\\d ports")
@@ -93,6 +94,7 @@ class PortCatalogTest {
                 "Name | character varying(9) | | not null | 'x'::character varying",
                 "sizes | numeric(5,1)[] |",
                 "PRIMARY KEY, btree (id)",
+                "UNIQUE, btree (\"Name\") WHERE home = 1",
                 "\"by_name\" btree (lower(\"Name\"), home DESC)",
                 "\"positive\" CHECK (home > 0)",
                 "\"at_home\" FOREIGN KEY (home) REFERENCES ports(id) ON DELETE CASCADE",

@@ -34,7 +34,11 @@ class PostgresFormsTest {
     static Stream<Arguments> stories() throws IOException {
         return Stream.of(String.join("\n", lines()).split("\n\n", -1))
                 .map(each -> each.lines().toList())
-                .flatMap(lines -> Stream.of("", ";MODE=PostgreSQL;DATABASE_TO_LOWER=TRUE", ";MODE=MySQL", "NODE")
+                .flatMap(lines -> Stream.of(
+                                "",
+                                ";MODE=PostgreSQL;DATABASE_TO_LOWER=TRUE",
+                                ";MODE=MySQL;CASE_INSENSITIVE_IDENTIFIERS=TRUE",
+                                "NODE")
                         .map(mode -> Arguments.of(Named.of(lines.getFirst(), lines.subList(1, lines.size())), mode)));
     }
 

@@ -38,9 +38,11 @@ public final class ShownColumns extends MetaTable {
             Schema schema = database.getSchema(database.sysIdentifier("INFORMATION_SCHEMA"));
             Map<String, Table> tables = (Map<String, Table>) H2Methods.META_TABLES.call(schema, false);
             for (String name : List.of("COLUMNS", "INDEX_COLUMNS")) {
-                tables.compute(
+                // With CASE_INSENSITIVE_IDENTIFIERS, only get and put of this map ignore the case.
+                Table table = tables.get(database.sysIdentifier(name));
+                tables.put(
                         database.sysIdentifier(name),
-                        (_, table) -> table instanceof ShownColumns ? table : new ShownColumns((MetaTable) table));
+                        table instanceof ShownColumns ? table : new ShownColumns((MetaTable) table));
             }
         }
     }

@@ -342,11 +342,31 @@ final class CatalogRows {
                     rules.shown(owner == null ? row.at(2) : owner.getFirst().at(3), Set.of());
             Relation index =
                     addRelation(new Relation(oid("index", row.first(3)), table.schemaOid, table.schema, name, "i"));
-            addIndex(index, table, row.at(3), keys.getOrDefault(row.first(3), List.of()));
+            boolean mayBePartial = row.at(3).startsWith("UNIQUE") && row.number(4) == 0;
+            addIndex(
+                    index,
+                    table,
+                    row.at(3),
+                    keys.getOrDefault(row.first(3), List.of()),
+                    mayBePartial ? condition(row) : null);
         }
     }
 
-    private void addIndex(Relation index, Relation table, String kind, List<Source> keys) {
+    /** Only JDBC's metadata have it. An index that is not unique has an entry for every row, whatever its definition said. */
+    private @Nullable String condition(Source index) throws SQLException {
+        try (ResultSet keys = session.getMetaData().getIndexInfo(null, index.at(0), index.at(1), true, true)) {
+            while (keys.next()) {
+                if (keys.getString("INDEX_NAME").equals(index.at(2))
+                        && keys.getString("FILTER_CONDITION") instanceof String text) {
+                    return CatalogTexts.indexKey(
+                            text, children.getOrDefault(index.first(2), Set.of()), names(index.first(2)));
+                }
+            }
+        }
+        return null;
+    }
+
+    private void addIndex(Relation index, Relation table, String kind, List<Source> keys, @Nullable String condition) {
         StringJoiner parts = new StringJoiner(", ", " USING btree (", ")");
         StringJoiner attributes = new StringJoiner(" ");
         StringJoiner options = new StringJoiner(" ");
@@ -376,10 +396,20 @@ final class CatalogRows {
         }
         boolean isPrimary = kind.equals("PRIMARY KEY");
         boolean isUnique = isPrimary || kind.startsWith("UNIQUE");
-        add("pg_index", index.oid, table.oid, isPrimary, isUnique, place, attributes.toString(), options.toString());
+        add(
+                "pg_index",
+                index.oid,
+                table.oid,
+                isPrimary,
+                isUnique,
+                place,
+                attributes.toString(),
+                options.toString(),
+                condition);
+        String where = condition == null ? "" : " WHERE " + condition;
         String head = "CREATE " + (isUnique ? "UNIQUE " : "") + "INDEX " + inSql(index.name) + " ON ";
-        texts.put(List.of("key", index.oid, 0), head + reference(table) + parts);
-        texts.put(List.of("index", index.oid, 0), head + table.qualified() + parts);
+        texts.put(List.of("key", index.oid, 0), head + reference(table) + parts + where);
+        texts.put(List.of("index", index.oid, 0), head + table.qualified() + parts + where);
     }
 
     private void addConstraints(List<Source> constraints) throws SQLException {

@@ -49,10 +49,10 @@ final class Calls {
 
     private static final Set<String> VOLATILE = Set.of("random", "gen_random_uuid", "uuid_generate_v4", "nextval");
 
-    private final Translating to;
+    private final StatementInput to;
     private final Windows windows;
 
-    Calls(Translating to) {
+    Calls(StatementInput to) {
         this.to = to;
         windows = new Windows(to);
     }

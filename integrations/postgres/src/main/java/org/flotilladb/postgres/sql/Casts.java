@@ -25,9 +25,9 @@ final class Casts {
     private static final Set<PgType> TIMES = Set.of(PgType.TIME, PgType.TIMETZ, PgType.TIMESTAMP, PgType.TIMESTAMPTZ);
     private static final Set<PgType> PREFERRED = Set.of(PgType.TEXT, PgType.FLOAT8, PgType.TIMESTAMPTZ);
 
-    private final Translating to;
+    private final StatementInput to;
 
-    Casts(Translating to) {
+    Casts(StatementInput to) {
         this.to = to;
     }
 

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class Comparisons {
     static final Set<String> OPERATORS = Set.of("=", "<>", "!=", "<", "<=", ">", ">=");
 
-    private final Translating to;
+    private final StatementInput to;
 
-    Comparisons(Translating to) {
+    Comparisons(StatementInput to) {
         this.to = to;
     }
 

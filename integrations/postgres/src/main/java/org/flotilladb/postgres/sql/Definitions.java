@@ -23,7 +23,7 @@ final class Definitions {
     private static final Set<String> NO_COLUMNS =
             Set.of("CONSTRAINT", "PRIMARY", "UNIQUE", "FOREIGN", "CHECK", "LIKE", "EXCLUDE");
 
-    private final Translating to;
+    private final StatementInput to;
     private final TokenList in;
     private final TableShapes tables;
 
@@ -34,7 +34,7 @@ final class Definitions {
 
     private record Replacement(int end, String sql) {}
 
-    Definitions(Translating to) {
+    Definitions(StatementInput to) {
         this.to = to;
         in = to.in;
         tables = to.surroundings.tables();
@@ -106,7 +106,7 @@ final class Definitions {
     }
 
     /** Replaces the tokens that the reader takes. */
-    private void replace(Translating.Reader<String> reader) throws SQLException {
+    private void replace(StatementInput.Reader<String> reader) throws SQLException {
         int start = to.at;
         String sql = reader.read();
         replacements.put(start, new Replacement(to.at, sql));
@@ -335,7 +335,7 @@ final class Definitions {
     }
 
     /** The keys and the condition of an index, also as the target of ON CONFLICT. */
-    static String indexKeys(Translating to, Scope scope) throws SQLException {
+    static String indexKeys(StatementInput to, Scope scope) throws SQLException {
         List<String> keys = to.enclosed(() -> to.list(() -> {
             Term key = to.expressions.read(scope);
             return (key.detail() instanceof Term.Stored || key.isForeign() ? key.bare() : "(" + key.sql() + ")")

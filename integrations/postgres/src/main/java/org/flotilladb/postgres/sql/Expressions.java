@@ -34,9 +34,9 @@ final class Expressions {
     private static final Set<String> FIELDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "TO");
     private static final WireType BOOL = WireType.of(PgType.BOOL);
 
-    private final Translating to;
+    private final StatementInput to;
 
-    Expressions(Translating to) {
+    Expressions(StatementInput to) {
         this.to = to;
     }
 

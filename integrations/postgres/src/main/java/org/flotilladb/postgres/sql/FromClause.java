@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the tables and joins after FROM, and adds their columns to a scope. */
 final class FromClause {
-    private final Translating to;
+    private final StatementInput to;
 
     /** What the subqueries and functions of the clause can see. */
     private final Scope outer;
 
-    FromClause(Translating to, Scope outer) {
+    FromClause(StatementInput to, Scope outer) {
         this.to = to;
         this.outer = outer;
     }
@@ -36,7 +36,7 @@ final class FromClause {
             return sql;
         }));
         if (to.volatileCalls > calls && scope.relations.size() > 1) {
-            throw Translating.repeatedVolatile();
+            throw StatementInput.repeatedVolatile();
         }
         return tables;
     }
@@ -129,7 +129,7 @@ final class FromClause {
         if (query != null) {
             to.volatileCalls += query.isVolatile() ? 1 : 0;
             if (query.isVolatile() && !to.usedQueries.add(query.sql())) {
-                throw Translating.repeatedVolatile();
+                throw StatementInput.repeatedVolatile();
             }
             return derived(query.sql(), NameRules.written(path.getFirst()), query.columns(), query.labels(), scope);
         }

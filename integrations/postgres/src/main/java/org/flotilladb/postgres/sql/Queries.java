@@ -50,10 +50,10 @@ final class Queries {
     /** @param position that of a column from 0, or -1 */
     private record SortKey(String sql, int position, String direction) {}
 
-    private final Translating to;
+    private final StatementInput to;
     private final Windows windows;
 
-    Queries(Translating to) {
+    Queries(StatementInput to) {
         this.to = to;
         windows = new Windows(to);
     }
@@ -74,7 +74,7 @@ final class Queries {
         int uses = scope.innerUses;
         Query query = enclosed(scope);
         if (to.volatileCalls > calls && scope.innerUses == uses && !scope.relations.isEmpty()) {
-            throw Translating.repeatedVolatile();
+            throw StatementInput.repeatedVolatile();
         }
         return query;
     }
@@ -244,7 +244,7 @@ final class Queries {
     }
 
     /** The values of one row of VALUES. H2 also takes one without parentheses. */
-    <T> List<T> row(Translating.Reader<T> value) throws SQLException {
+    <T> List<T> row(StatementInput.Reader<T> value) throws SQLException {
         to.accept("ROW");
         return to.is("(") ? to.enclosed(() -> to.list(value)) : List.of(value.read());
     }

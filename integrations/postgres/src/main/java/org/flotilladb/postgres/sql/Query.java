@@ -40,16 +40,16 @@ record Query(
     }
 
     /** The same query with other names for its columns. */
-    Query labeled(Translating to, List<String> names) {
+    Query labeled(StatementInput to, List<String> names) {
         Query select = tail == null ? enclosed(to) : this;
         return new Query(select.columns, names, select.head, select.tail, select.isSimple);
     }
 
-    String sql(Translating to) throws SQLException {
+    String sql(StatementInput to) throws SQLException {
         return converted(to, (_, column) -> to.casts.closed(column).selected());
     }
 
-    String converted(Translating to, Conversion conversion) throws SQLException {
+    String converted(StatementInput to, Conversion conversion) throws SQLException {
         List<String> items = new ArrayList<>();
         boolean isInPlace = true;
         for (Term column : columns) {
@@ -60,7 +60,7 @@ record Query(
     }
 
     /** A simple query with the same rows. Its open columns are constants, so they move out. */
-    Query enclosed(Translating to) {
+    Query enclosed(StatementInput to) {
         String alias = to.label();
         List<Term> outside = IntStream.range(0, columns.size())
                 .mapToObj(i -> columns.get(i).isOpen()

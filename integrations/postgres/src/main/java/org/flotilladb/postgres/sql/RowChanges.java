@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads one INSERT, UPDATE, DELETE or MERGE. The engine translates ON CONFLICT, RETURNING and USING further. Used once. */
 final class RowChanges {
-    private final Translating to;
+    private final StatementInput to;
     private final Scope outer;
     private final FromClause from;
 
@@ -21,7 +21,7 @@ final class RowChanges {
     private List<KnownColumn> columns = List.of();
     private @Nullable List<Term> returned;
 
-    RowChanges(Translating to, Scope outer) {
+    RowChanges(StatementInput to, Scope outer) {
         this.to = to;
         this.outer = outer;
         from = new FromClause(to, outer);

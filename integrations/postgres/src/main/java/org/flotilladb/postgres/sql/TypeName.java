@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param fields those of an interval, such as {@code day to second}
  */
 record TypeName(@Nullable WireType type, List<Integer> sizes, String fields, String written) {
-    static TypeName read(Translating from) throws PgException {
+    static TypeName read(StatementInput from) throws PgException {
         from.accept("pg_catalog", ".");
         int start = from.at;
         from.name();
@@ -64,7 +64,7 @@ record TypeName(@Nullable WireType type, List<Integer> sizes, String fields, Str
     }
 
     /** Whether a literal with its type comes next, as in {@code date '2024-12-31'}. */
-    static boolean beginsLiteral(Translating from) {
+    static boolean beginsLiteral(StatementInput from) {
         int end = end(from.in, from.at);
         return from.in.at(end).kind() == SqlToken.Kind.STRING
                 && (Meanings.isType(words(from.in, from.at, end)) || from.is("GEOMETRY"));

@@ -36,7 +36,7 @@ public final class TypedSql {
     private final ZoneId zone;
     private final boolean suitsAnyTypes;
 
-    private TypedSql(String text, Translating from, @Nullable List<ResultColumn> columns) {
+    private TypedSql(String text, StatementInput from, @Nullable List<ResultColumn> columns) {
         this.text = text;
         this.columns = columns;
         parameters = from.parameters;
@@ -53,7 +53,7 @@ public final class TypedSql {
      */
     public static TypedSql of(TokenList tokens, List<Integer> declaredOids, Surroundings surroundings)
             throws SQLException {
-        Translating to = new Translating(tokens, new Parameters(declaredOids), surroundings);
+        StatementInput to = new StatementInput(tokens, new Parameters(declaredOids), surroundings);
         String explain = to.accept("EXPLAIN") ? "EXPLAIN" + to.copy("ANALYZE") + to.copy("PLAN", "FOR") + " " : "";
         StatementKind kind = StatementKind.of(tokens.part(to.at, tokens.size()));
         List<Term> terms = null;
@@ -86,7 +86,7 @@ public final class TypedSql {
     }
 
     /** The result of {@code SELECT * FROM t} shows by itself that the table has changed. */
-    private static String withWildcard(Query query, Translating to) throws SQLException {
+    private static String withWildcard(Query query, StatementInput to) throws SQLException {
         boolean isWholeTable = to.suitsAnyTypes
                 && to.in.is(0, "SELECT", "*", "FROM")
                 && to.tables.size() == 1
@@ -98,7 +98,7 @@ public final class TypedSql {
         return isWholeTable ? "SELECT *" + query.tail() : query.sql(to);
     }
 
-    private static @Nullable List<ResultColumn> columns(String sql, List<Term> terms, Translating to)
+    private static @Nullable List<ResultColumn> columns(String sql, List<Term> terms, StatementInput to)
             throws SQLException {
         if (terms.stream().anyMatch(Term::isForeign)) {
             return described(sql, terms, to);
@@ -117,7 +117,7 @@ public final class TypedSql {
     }
 
     /** Asks the database for the types that only it knows. Returns null if the statement has no rows. */
-    private static @Nullable List<ResultColumn> described(String sql, @Nullable List<Term> terms, Translating to)
+    private static @Nullable List<ResultColumn> described(String sql, @Nullable List<Term> terms, StatementInput to)
             throws SQLException {
         to.suitsAnyTypes = false;
         try (PreparedStatement prepared = to.surroundings.tables().connection.prepareStatement(sql)) {

@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The clauses of aggregates and window functions. */
 final class Windows {
-    private final Translating to;
+    private final StatementInput to;
 
     /** The type of the last key that was read for sorting. */
     private @Nullable WireType sortedType;
 
-    Windows(Translating to) {
+    Windows(StatementInput to) {
         this.to = to;
     }
 

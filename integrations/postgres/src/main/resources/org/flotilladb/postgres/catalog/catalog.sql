@@ -13,8 +13,8 @@ CREATE TABLE pg_attrdef (adrelid BIGINT, adnum SMALLINT, adbin VARCHAR, PRIMARY 
 -- The vectors of PostgreSQL count from 0, so they are texts here, which have no subscripts.
 CREATE TABLE pg_index (
     indexrelid BIGINT PRIMARY KEY, indrelid BIGINT, indisprimary BOOLEAN, indisunique BOOLEAN, indnkeyatts SMALLINT, indkey VARCHAR,
-    indoption VARCHAR, indisclustered BOOLEAN DEFAULT FALSE, indisvalid BOOLEAN DEFAULT TRUE, indisreplident BOOLEAN DEFAULT FALSE,
-    indimmediate BOOLEAN DEFAULT TRUE, indpred VARCHAR);
+    indoption VARCHAR, indpred VARCHAR, indisclustered BOOLEAN DEFAULT FALSE, indisvalid BOOLEAN DEFAULT TRUE, indisreplident BOOLEAN DEFAULT FALSE,
+    indimmediate BOOLEAN DEFAULT TRUE);
 CREATE INDEX ON pg_index (indrelid);
 CREATE TABLE pg_constraint (
     oid BIGINT PRIMARY KEY, conname VARCHAR, connamespace BIGINT, contype VARCHAR, conrelid BIGINT, conindid BIGINT, confrelid BIGINT,

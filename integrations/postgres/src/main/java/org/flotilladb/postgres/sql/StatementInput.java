@@ -12,7 +12,7 @@ import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.wire.PgException;
 
 /** The state of translating one statement: the position in its tokens, and what the result depends on. Used once, by one thread. */
-final class Translating {
+final class StatementInput {
     /** A name without quotes is none of these. H2 has further keywords, which are names in PostgreSQL. */
     private static final Set<String> RESERVED =
             Set.of(("ALL AND ANY ARRAY AS ASC BETWEEN CASE CAST CHECK COLLATE CONSTRAINT CROSS DEFAULT DESC "
@@ -62,7 +62,7 @@ final class Translating {
     private int longestText;
     private int depth;
 
-    Translating(TokenList in, Parameters parameters, Surroundings surroundings) {
+    StatementInput(TokenList in, Parameters parameters, Surroundings surroundings) {
         this.in = in;
         this.parameters = parameters;
         this.surroundings = surroundings;
