@@ -14,7 +14,7 @@ import org.h2.api.ErrorCode;
  * transactions. Statements belong to the connection on which they were prepared, and must be prepared again when {@link
  * #execute} passes another connection.
  */
-public interface SqlSession extends AutoCloseable {
+public interface SqlSession extends AutoCloseable, CatalogVersions {
 
     /** Whether an error of this session may have ended the transaction or the connection. Other errors undo one statement. */
     static boolean endsTransaction(SQLException e) {

@@ -29,6 +29,7 @@ import org.flotilladb.base.threads.HeapReserve;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.base.threads.Repair;
 import org.flotilladb.driver.health.HealthCheck;
+import org.flotilladb.engine.CatalogVersions;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SessionControl;
@@ -471,6 +472,9 @@ public final class FlotillaConnection implements Connection {
         if (type == HealthCheck.class && health != null) {
             return type.cast(health);
         }
+        if (type == CatalogVersions.class) {
+            return type.cast((CatalogVersions) session::catalogVersion);
+        }
         if (type == DatabaseBackups.class) {
             return type.cast(session().backups());
         }
@@ -488,6 +492,7 @@ public final class FlotillaConnection implements Connection {
     public boolean isWrapperFor(Class<?> type) throws SQLException {
         return type.isInstance(this)
                 || (type == HealthCheck.class && health != null)
+                || type == CatalogVersions.class
                 || type == DatabaseJobs.class
                 || type == DatabaseBackups.class
                 || type == JobInserts.class

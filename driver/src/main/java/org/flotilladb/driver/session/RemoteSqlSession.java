@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.proto.OpenSession;
 import org.flotilladb.proto.OpenedSession;
@@ -164,6 +165,11 @@ public final class RemoteSqlSession implements SqlSession {
     @Override
     public void rollback(Savepoint savepoint) throws SQLException {
         connection().rollback(savepoint);
+    }
+
+    @Override
+    public long catalogVersion() {
+        return link.catalogVersion();
     }
 
     @Override

@@ -81,6 +81,7 @@ final class SessionLink {
     private long operations;
     private String whyLost = "";
     private String betterNode = "";
+    private long catalogVersion;
     private volatile OpenedSession opened = OpenedSession.getDefaultInstance();
     private volatile SessionSnapshot snapshot = SessionSnapshot.getDefaultInstance();
     private boolean inTransaction;
@@ -439,12 +440,17 @@ final class SessionLink {
         return response;
     }
 
+    long catalogVersion() {
+        return catalogVersion;
+    }
+
     private void learn(SessionResponse response, Place at) {
         snapshot = response.hasSnapshot() ? response.getSnapshot() : snapshot;
         marker = response.hasMarker() ? response.getMarker() : marker;
         ticket = response.hasTicket() ? response.getTicket() : ticket;
         inTransaction = response.getInTransaction();
         betterNode = response.getBetterNode();
+        catalogVersion = response.getCatalogVersion();
 
         guard.learn(response, startTs -> send(at, SessionAction.SESSION_COPY_LOCKS, startTs));
     }

@@ -124,8 +124,9 @@ final class PgStrings {
         return true;
     }
 
-    /** A pattern that matches at least the same texts, and lets H2 search an index. */
+    /** A pattern that matches at least the same texts, and lets H2 search an index or skip most rows. */
     static String likePrefix(String pattern) {
-        return pattern.split("[%_\\\\]", 2)[0] + "%";
+        String[] parts = pattern.split("\\\\", 2)[0].split("[%_]", 3);
+        return parts[0] + "%" + (parts.length > 1 && !parts[1].isEmpty() ? parts[1] + "%" : "");
     }
 }

@@ -5,6 +5,7 @@ import static org.flotilladb.postgres.TestPort.assertState;
 import static org.flotilladb.postgres.TestPort.rows;
 import static org.flotilladb.postgres.TestPort.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -310,6 +311,27 @@ class PortValuesTest {
             assertEquals(
                     "2,2024-01-01 00:00:00-05",
                     rows(client, "SELECT extract(hour FROM placed), day FROM moments, days"));
+        }
+    }
+
+    @Test
+    void translatedConditionsAndAveragesKeepTheirPlans() throws Exception {
+        try (Connection client = port.client()) {
+            run(client, "CREATE TABLE visits (id int PRIMARY KEY, path text, seen timestamp, ms int)");
+            run(
+                    client,
+                    "INSERT INTO visits SELECT n, 'p' || n, date '2020-01-01' + n, n FROM generate_series(1, 2000) n");
+            run(
+                    client,
+                    "CREATE INDEX by_path ON visits (path); CREATE INDEX by_seen ON visits (seen); CREATE INDEX by_md5 ON visits (md5(path))");
+            for (String condition :
+                    List.of("seen > now() - interval '7 days'", "path LIKE 'p17_'", "md5(path) = md5('p1')")) {
+                String plan = rows(client, "EXPLAIN SELECT id FROM visits WHERE " + condition);
+                assertTrue(plan.contains("PUBLIC.BY_"), plan);
+            }
+            assertEquals("10", rows(client, "SELECT count(*) FROM visits WHERE path LIKE ?", "p17_"));
+            String plan = rows(client, "EXPLAIN ANALYZE SELECT avg(ms) FROM visits WHERE id > 5");
+            assertTrue(plan.contains("aggregated during the scan"), plan);
         }
     }
 

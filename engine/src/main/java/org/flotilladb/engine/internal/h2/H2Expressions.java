@@ -149,6 +149,11 @@ public final class H2Expressions {
                 : "";
     }
 
+    /** Whether it calls one of Flotilla's functions that depend only on their arguments, as most of H2's do. */
+    public static boolean isOwnPureCall(Object part) {
+        return !ownFunctionName(part).isEmpty() && functionOf((Expression) part).isDeterministic();
+    }
+
     public static int timeField(DateTimeFunction function) {
         return (int) H2Fields.TIME_FIELD.get(function);
     }

@@ -94,7 +94,7 @@ final class PartFacts {
             case Table table -> addTable(table);
             default -> {}
         }
-        callsJava |= part instanceof JavaFunction;
+        callsJava |= part instanceof JavaFunction && !H2Expressions.isOwnPureCall(part);
         readsSession |= StatementEffects.readsSession(part);
         isVolatile |= VOLATILE.contains(part.getClass())
                 || StatementEffects.hasEffects(part)

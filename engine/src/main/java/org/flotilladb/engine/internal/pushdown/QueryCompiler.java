@@ -301,6 +301,7 @@ final class QueryCompiler {
                 || expression instanceof Operation2
                 || expression instanceof OperationN
                 || expression instanceof CompareLike
+                || H2Expressions.isOwnPureCall(expression)
                 || ExpressionCompiler.isKnownCondition(expression);
         if (!revealsOperands) {
             return test.test(expression);

@@ -343,6 +343,11 @@ public final class FlotillaSession implements MovableSession {
     }
 
     @Override
+    public long catalogVersion() {
+        return mirror().catalogVersion().number() + 1;
+    }
+
+    @Override
     public DatabaseJobs jobs() {
         return mirror().jobs().of(user);
     }

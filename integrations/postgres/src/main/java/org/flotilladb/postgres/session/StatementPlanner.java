@@ -12,6 +12,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.threads.Workers;
+import org.flotilladb.engine.CatalogVersions;
+import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.postgres.catalog.CatalogDatabase;
 import org.flotilladb.postgres.catalog.CatalogLimits;
@@ -39,6 +41,7 @@ final class StatementPlanner implements AutoCloseable {
     private static final long RESULT_BYTES = 1 << 20;
 
     private static final long REPEAT_CANCEL_NS = 50_000_000;
+    private static final int MAX_RUNS = 10;
 
     final NameRules rules;
     final PgSettings settings;
@@ -51,7 +54,14 @@ final class StatementPlanner implements AutoCloseable {
     private final CatalogLimits catalogLimits;
     private final SessionCommands commands;
     private final TableShapes tables;
+    private final CatalogVersions versions;
     private boolean hasCheckedPath;
+
+    /** The DDL statements of this session. Those of its temporary tables do not raise the version of the catalog. */
+    private long definitions;
+
+    private long versionOfTables;
+
     private @Nullable CatalogDatabase catalog;
     private volatile @Nullable Statement running;
     private volatile boolean isCancelled;
@@ -62,6 +72,7 @@ final class StatementPlanner implements AutoCloseable {
         this.memory = memory;
         this.out = out;
         this.catalogLimits = catalogLimits;
+        versions = login.connection().unwrap(CatalogVersions.class);
         rules = NameRules.of(login.connection());
         tables = new TableShapes(login.connection(), rules);
         settings = new PgSettings(login.connection(), rules, tables, login.database(), login.settings());
@@ -92,13 +103,22 @@ final class StatementPlanner implements AutoCloseable {
         return new DatabasePlan(tokens, declaredOids);
     }
 
-    /** Called whenever the client waits, and after its DDL. It may then know of a change to the catalog. */
+    /** Called whenever the client waits. It may then learn of a change to the catalog. */
     void forgetCatalog() {
         tables.forget();
         hasCheckedPath = false;
     }
 
+    /** Differs whenever the last statement has seen other definitions. */
+    private long version() {
+        return versions.catalogVersion() + definitions;
+    }
+
     private Surroundings surroundings(TableShapes shapes, ZoneId zoneOfLiterals) throws SQLException {
+        if (versionOfTables != version()) {
+            forgetCatalog();
+            versionOfTables = version();
+        }
         if (!hasCheckedPath) {
             settings.findNewSchemas();
             hasCheckedPath = true;
@@ -172,6 +192,11 @@ final class StatementPlanner implements AutoCloseable {
         private final boolean hasCount;
         private TypedSql sql;
         private List<String> path;
+
+        /** No later than the definitions with which {@link #sql} was last found right. */
+        private long checkedVersion = version();
+
+        private boolean hasRun;
         private @Nullable PreparedStatement idle;
         private boolean isReleased;
 
@@ -196,11 +221,17 @@ final class StatementPlanner implements AutoCloseable {
             return sql.columns();
         }
 
-        /** As in PostgreSQL, a prepared statement follows DDL and the search path, as long as its result keeps its form. */
-        private void translateAgainIfStale() throws SQLException {
+        /**
+         * As in PostgreSQL, a prepared statement follows DDL and the settings, as long as its result keeps its form. Returns whether it was stale.
+         */
+        private boolean translateAgainIfStale(boolean checksTables) throws SQLException {
             Surroundings now = surroundings(shapes, zoneOfLiterals);
-            if (path.equals(settings.storedPath()) && sql.isCurrent(now)) {
-                return;
+            long version = version();
+            if (path.equals(settings.storedPath())
+                    && sql.fitsSettings(now)
+                    && (!checksTables || sql.fitsTables(shapes))) {
+                checkedVersion = checksTables ? version : checkedVersion;
+                return false;
             }
             TypedSql fresh = TypedSql.of(
                     ClientText.split(written, shapes == tables ? rules : CatalogDatabase.RULES, memory)
@@ -211,13 +242,15 @@ final class StatementPlanner implements AutoCloseable {
                 throw new PgException("0A000", PgException.STALE_PLAN);
             }
             sql = fresh;
+            checkedVersion = version;
             path = settings.storedPath();
             discard(idle);
             idle = null;
+            return true;
         }
 
         /** H2's own timeout would not end the wait for a lock. */
-        private Workers.@Nullable Task startTimeout(PreparedStatement statement) {
+        private Workers.@Nullable Task startTimeout(Statement statement) {
             int timeoutMs = settings.statementTimeoutMs();
             return timeoutMs == 0
                     ? null
@@ -230,15 +263,58 @@ final class StatementPlanner implements AutoCloseable {
         }
 
         /** Returns an estimate for the memory of the result. */
-        abstract long execute(PreparedStatement statement) throws SQLException;
+        abstract long execute(Statement statement) throws SQLException;
 
-        final Outcome runPrepared(List<@Nullable Object> parameters) throws SQLException {
-            translateAgainIfStale();
-            PreparedStatement statement = idle != null ? idle : connection.prepareStatement(sql.text());
+        /**
+         * To look at the tables costs a request. A query spares it: if it has run on other definitions, its result is dropped unless they fit.
+         *
+         * @param onlyReads whether it may run twice
+         */
+        final Outcome runPrepared(List<@Nullable Object> parameters, boolean onlyReads) throws SQLException {
+            boolean checksAfterwards = onlyReads && !sql.hasOwnCalls() && versions.catalogVersion() > 0;
+            translateAgainIfStale(!checksAfterwards);
+            for (int run = 0; run < MAX_RUNS; run++) {
+                Outcome outcome;
+                try {
+                    outcome = runOnce(parameters);
+                } catch (SQLException e) {
+                    if (checksAfterwards && !SqlSession.endsTransaction(e) && wasStale()) {
+                        continue;
+                    }
+                    throw e;
+                }
+                boolean isRight = false;
+                try {
+                    isRight = !checksAfterwards || !wasStale();
+                } finally {
+                    if (!isRight) {
+                        outcome.close();
+                    }
+                }
+                if (isRight) {
+                    return outcome;
+                }
+            }
+            throw new PgException("40001", "DDL keeps changing the tables of the query: run it again");
+        }
+
+        private boolean wasStale() throws SQLException {
+            return checkedVersion != version() && translateAgainIfStale(true);
+        }
+
+        private Outcome runOnce(List<@Nullable Object> parameters) throws SQLException {
+            // Preparing costs a request too, and most texts without parameters run once.
+            boolean isPlain = !hasRun && parameters.isEmpty() && shapes == tables;
+            Statement statement = idle != null
+                    ? idle
+                    : isPlain ? connection.createStatement() : connection.prepareStatement(sql.text());
             idle = null;
+            hasRun = true;
             Workers.Task timeout = startTimeout(statement);
             try {
-                sql.bind(statement, parameters);
+                if (statement instanceof PreparedStatement prepared) {
+                    sql.bind(prepared, parameters);
+                }
                 running = statement;
                 checkNotCancelled();
                 long sizeBytes = execute(statement);
@@ -260,12 +336,15 @@ final class StatementPlanner implements AutoCloseable {
             }
         }
 
-        private void giveBack(PreparedStatement statement, TypedSql prepared) {
+        private void giveBack(Statement statement, TypedSql translation) {
             try {
-                if (idle == null && !isReleased && prepared.equals(sql)) {
+                if (idle == null
+                        && !isReleased
+                        && translation.equals(sql)
+                        && statement instanceof PreparedStatement prepared) {
                     // The account no longer covers the values.
-                    statement.clearParameters();
-                    idle = statement;
+                    prepared.clearParameters();
+                    idle = prepared;
                     return;
                 }
             } catch (SQLException e) {
@@ -282,18 +361,17 @@ final class StatementPlanner implements AutoCloseable {
         }
 
         private final class JdbcRows implements Outcome {
-            private final PreparedStatement statement;
+            private final Statement statement;
             private final ResultSet rows;
             private final TypedSql prepared = sql;
             private final List<ResultColumn> columns;
             private final long sizeBytes;
 
-            JdbcRows(PreparedStatement statement, List<ResultColumn> columns, long sizeBytes) throws SQLException {
+            JdbcRows(Statement statement, List<ResultColumn> columns, long sizeBytes) throws SQLException {
                 this.statement = statement;
                 this.columns = columns;
                 this.sizeBytes = sizeBytes;
                 rows = statement.getResultSet();
-                sql.checkResult(rows.getMetaData());
             }
 
             @Override
@@ -362,17 +440,21 @@ final class StatementPlanner implements AutoCloseable {
                 if (!onlyReads) {
                     transaction.beforeWrite();
                 }
-                return runPrepared(parameters);
+                return runPrepared(parameters, onlyReads && columns() != null);
             }
-            Outcome outcome = runPrepared(parameters);
+            Outcome outcome = runPrepared(parameters, false);
             transaction.definitionRan();
-            forgetCatalog();
+            definitions++;
             return outcome;
         }
 
         @Override
-        long execute(PreparedStatement statement) throws SQLException {
-            statement.execute();
+        long execute(Statement statement) throws SQLException {
+            if (statement instanceof PreparedStatement prepared) {
+                prepared.execute();
+            } else {
+                statement.execute(sql().text());
+            }
             return RESULT_BYTES;
         }
     }
@@ -404,15 +486,15 @@ final class StatementPlanner implements AutoCloseable {
                 database.refresh(login.connection(), rules, login.database(), settings.searchPath());
             }
             try {
-                return runPrepared(parameters);
+                return runPrepared(parameters, false);
             } catch (SQLException e) {
                 throw CatalogQuery.explained(e);
             }
         }
 
         @Override
-        long execute(PreparedStatement statement) throws SQLException {
-            return database.execute(statement, catalogLimits);
+        long execute(Statement statement) throws SQLException {
+            return database.execute((PreparedStatement) statement, catalogLimits);
         }
     }
 }

@@ -81,7 +81,6 @@ final class Calls {
 
     /** Reads the parentheses after the name, and the clauses after them. */
     Term read(List<SqlToken> path, Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         boolean isOfPostgres = path.size() == 1
                 || (path.size() == 2 && NameRules.written(path.getFirst()).equals("pg_catalog"));
         String name = NameRules.written(path.getLast());
@@ -213,7 +212,6 @@ final class Calls {
     }
 
     private Term apply(String name, List<Term> arguments, Clauses clauses) throws SQLException {
-        to.suitsAnyTypes = false;
         List<String> texts = new ArrayList<>();
         if (!name.equals("count") && arguments.stream().anyMatch(Term::isForeign)) {
             for (Term argument : arguments) {
@@ -342,6 +340,7 @@ final class Calls {
     record Call(String sql, String probe) {}
 
     Call arguments(String name, Scope scope) throws SQLException {
+        to.hasOwnCalls = true;
         StringJoiner sql = new StringJoiner(" ", "(", ")");
         StringJoiner probe = new StringJoiner(" ", "(", ")");
         to.expect("(");

@@ -62,7 +62,6 @@ final class Casts {
         if (term.detail() instanceof Term.Parameter parameter && term.isOpen()) {
             return to.parameters.typed(parameter.index(), type).named(term.name(), term.isNamed());
         } else if (term.detail() instanceof Term.Literal literal) {
-            to.suitsAnyTypes = false;
             Term value = literal.text() == null
                     ? Term.of(typed("NULL", type), type)
                     : constant(TextFormat.parse(type, literal.text(), to.surroundings.zoneOfLiterals()), type);
@@ -105,7 +104,6 @@ final class Casts {
                     type,
                     type.element() == PgType.BPCHAR && term.detail() instanceof Term.Stored ? null : term.detail());
         }
-        to.suitsAnyTypes = false;
         String operand = from.isString() ? term.selected() : term.sql();
         String template = !cast.isEmpty()
                 ? cast
@@ -124,7 +122,6 @@ final class Casts {
     }
 
     Term explicit(Term term, TypeName target) throws SQLException {
-        to.suitsAnyTypes = false;
         WireType type = target.type();
         Term cast;
         if (type == null) {

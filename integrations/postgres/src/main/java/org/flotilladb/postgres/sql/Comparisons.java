@@ -25,7 +25,6 @@ final class Comparisons {
     Term compare(Term left, String operator, Term right) throws SQLException {
         if (left.has(PgType.JSON) || right.has(PgType.JSON)) {
             List<Term> both = to.casts.unified(List.of(left, right));
-            to.suitsAnyTypes = false;
             return Term.condition("FLOTILLA.JSON_COMPARE(" + both.getFirst().sql() + ", "
                     + both.getLast().sql() + ") " + operator + " 0");
         }
@@ -106,7 +105,6 @@ final class Comparisons {
 
     /** PostgreSQL rejects such a comparison, or has a cast that is missing here. */
     private String withoutCommonType(Term term, List<Term> all) throws SQLException {
-        to.suitsAnyTypes = false;
         if (all.stream().anyMatch(Term::isForeign)) {
             return term.detail() instanceof Term.Parameter && !term.has(PgType.INTERVAL)
                     ? term.bare()
@@ -142,10 +140,8 @@ final class Comparisons {
         } else if (term.has(PgType.TIMETZ)) {
             throw PgException.unsupported("to compare or sort times with zones", "cast them to time");
         } else if (term.has(PgType.INTERVAL)) {
-            to.suitsAnyTypes = false;
             return "FLOTILLA.PG_NUMERIC('round', " + term.sql() + ", 0)";
         } else if (term.has(PgType.BPCHAR) && !(term.detail() instanceof Term.Stored)) {
-            to.suitsAnyTypes = false;
             return "TRIM(TRAILING ' ' FROM " + term.sql() + ")";
         }
         return term.bare();
@@ -190,7 +186,6 @@ final class Comparisons {
 
     /** @param operator such as {@code = ANY} */
     Term withArray(Term left, String operator, Term given) throws SQLException {
-        to.suitsAnyTypes &= left.detail() instanceof Term.Stored && given.detail() instanceof Term.Parameter;
         if (left.isForeign() || given.isForeign()) {
             if (given.isOpen() && !(left.detail() instanceof Term.Stored)) {
                 throw new PgException("42P18", "the type of the array is unknown: add a cast such as ::text[]");
@@ -230,13 +225,24 @@ final class Comparisons {
                 && all.getLast().detail() instanceof Term.Literal literal
                 && literal.text() != null
                 && literal.text().matches("%?[^%_\\\\]*%?")) {
-            to.suitsAnyTypes = false;
             return Term.condition(text.sql() + " LIKE " + all.getLast().sql());
         }
         if (text.isForeign() || (text.type() != null && !text.type().isString())) {
             all.set(0, to.casts.convert(text, WireType.TEXT, Meanings.Occasion.EXPLICIT, false));
         }
-        return to.calls.apply(name, all);
+        Term exact = to.calls.apply(name, all);
+        if (name.equals("ilike")
+                || all.size() > 2
+                || !(text.detail() instanceof Term.Stored)
+                || !(text.has(PgType.TEXT) || text.has(PgType.VARCHAR))) {
+            return exact;
+        }
+        // This condition follows from the exact one. It lets an index be used, and spares most rows the call.
+        Term pattern = to.casts.implicit(all.getLast(), WireType.TEXT);
+        String wide = pattern.detail() instanceof Term.Parameter parameter
+                ? to.parameters.widened(parameter.index())
+                : "FLOTILLA.PG_TEXT('like_prefix', " + pattern.sql() + ")";
+        return Term.condition(text.sql() + " LIKE " + wide + " AND " + exact.sql());
     }
 
     /** A pattern sees the padding of a bpchar. */

@@ -380,7 +380,6 @@ final class Expressions {
                     .orElse(null);
         }
         if (term == null || (term.isForeign() && !isCall)) {
-            to.suitsAnyTypes = false;
             return (term != null ? term : Term.of(TokenList.text(to.in.range(start, to.at)), null))
                     .named(NameRules.written(path.getLast()), true);
         }
@@ -421,7 +420,6 @@ final class Expressions {
     }
 
     private Term choice(Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         Term subject = to.is("WHEN") ? null : to.casts.closed(read(scope));
         List<Term> tests = new ArrayList<>();
         List<Term> results = new ArrayList<>();
@@ -455,7 +453,6 @@ final class Expressions {
     }
 
     private Term array(Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         if (to.is("(")) {
             Query query = to.queries.subquery(scope);
             Term element = to.casts.closed(query.columns().getFirst());

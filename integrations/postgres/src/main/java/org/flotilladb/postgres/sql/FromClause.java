@@ -66,7 +66,6 @@ final class FromClause {
     }
 
     private List<SqlToken> commonNames(Scope left, Scope right) {
-        to.suitsAnyTypes = false;
         Set<String> ofRight =
                 right.columns.stream().map(column -> column.term().name()).collect(Collectors.toSet());
         return left.columns.stream()
@@ -150,7 +149,6 @@ final class FromClause {
         Scope.Relation relation = Scope.Relation.of(
                 called.stream().map(NameRules::written).toList(), to.alias(to.rules.stored(called.getLast())), columns);
         List<SqlToken> names = alias == null ? List.of() : to.names();
-        to.suitsAnyTypes &= names.isEmpty();
         List<Scope.Column> renamed = new ArrayList<>(relation.columns());
         for (int i = 0; i < Math.min(names.size(), renamed.size()); i++) {
             renamed.set(i, new Scope.Column(null, renamed.get(i).term().named(NameRules.written(names.get(i)), true)));
@@ -174,7 +172,6 @@ final class FromClause {
     }
 
     private String function(List<SqlToken> path, Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         String name = NameRules.written(path.getLast());
         if (!name.equals("generate_series") && !name.equals("unnest")) {
             if (Meanings.has(name)) {

@@ -221,7 +221,10 @@ final class Meanings {
                 case "raw", "shown" -> 0;
                 case "any" -> given != null && given.isArray() ? -1 : 0;
                 case "T" -> given == null ? 1 : 500;
-                case "T[]" -> given == null ? 2 : given.isArray() ? 600 : -1;
+                case "T[]" ->
+                    given == null
+                            ? (isOperator && (other == null || !other.isArray()) ? -1 : 2)
+                            : given.isArray() ? 600 : -1;
                 default -> {
                     int preference = Set.of("text", "float8", "timestamptz").contains(wanted) ? 100 : 0;
                     if (given == null) {

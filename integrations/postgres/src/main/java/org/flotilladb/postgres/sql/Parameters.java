@@ -26,7 +26,7 @@ final class Parameters {
     /** The types in which JDBC gets them. One differs for a string that stands for JSON, for example. */
     final List<@Nullable WireType> bound = new ArrayList<>();
 
-    /** By the index for the client, the number in JDBC, which allows no gaps. */
+    /** By the index for the client, the number in JDBC, which allows no gaps. A {@link #widened} one has the complement of the index. */
     final Map<Integer, Integer> numbers = new LinkedHashMap<>();
 
     /** Those that have stood in more than one place. */
@@ -78,6 +78,11 @@ final class Parameters {
         }
         bound.set(index, type);
         return term(index);
+    }
+
+    /** A pattern of LIKE that matches at least what this parameter does. H2 would compute and compile it for each row. */
+    String widened(int index) {
+        return "?" + numbers.computeIfAbsent(~index, _ -> numbers.size() + 1);
     }
 
     private Term term(int index) {

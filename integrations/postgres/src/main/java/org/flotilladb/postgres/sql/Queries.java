@@ -80,7 +80,6 @@ final class Queries {
     }
 
     Query enclosed(Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         return to.enclosed(() -> read(scope));
     }
 
@@ -105,7 +104,6 @@ final class Queries {
         if (!to.accept("WITH")) {
             return "";
         }
-        to.suitsAnyTypes = false;
         boolean isRecursive = to.accept("RECURSIVE");
         return (isRecursive ? "WITH RECURSIVE " : "WITH ") + String.join(", ", to.list(() -> named(scope, isRecursive)))
                 + " ";
@@ -181,7 +179,6 @@ final class Queries {
     }
 
     private Body combine(Query left, String operator, Query right, Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         if (left.columns().size() != right.columns().size()) {
             throw new PgException("42601", "each query of " + operator + " must have the same number of columns");
         }
@@ -221,7 +218,6 @@ final class Queries {
             Scope scope = new Scope(outer);
             String from = new FromClause(to, outer).read(scope);
             List<Term> columns = scope.columns.stream().map(Scope.Column::term).toList();
-            to.suitsAnyTypes = false;
             return new Body(
                     new Query(columns, labels(columns), "SELECT", " FROM " + from, true), scope, columns, false);
         }
@@ -250,7 +246,6 @@ final class Queries {
     }
 
     Query values(Scope scope) throws SQLException {
-        to.suitsAnyTypes = false;
         List<List<Term>> rows = to.list(() -> row(() -> to.expressions.read(scope)));
         if (rows.stream().anyMatch(row -> row.size() != rows.getFirst().size())) {
             throw new PgException("42601", "the rows of VALUES must have the same length");
@@ -348,7 +343,6 @@ final class Queries {
     }
 
     private List<Term> wildcard(Scope scope) throws SQLException {
-        to.hasWildcard = true;
         List<Scope.Column> columns = new ArrayList<>(scope.columns);
         if (!to.accept("*")) {
             Scope.Relation relation = scope.relation(to.path());

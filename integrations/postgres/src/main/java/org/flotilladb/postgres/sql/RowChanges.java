@@ -40,7 +40,6 @@ final class RowChanges {
     }
 
     String read() throws SQLException {
-        to.suitsAnyTypes = false;
         String with = to.queries.with(outer);
         String verb = to.name().upper();
         if (!with.isEmpty() && !verb.equals("INSERT")) {

@@ -43,10 +43,8 @@ final class StatementInput {
     final Map<List<String>, TableShapes.Shape> tables = new HashMap<>();
     final Map<String, String> settings = new HashMap<>();
 
-    /** Whether the text is right for columns of any type, as long as it only names columns, and compares them with parameters. */
-    boolean suitsAnyTypes = true;
-
-    boolean hasWildcard;
+    /** Whether it calls a function of Flotilla, which may have any effect. */
+    boolean hasOwnCalls;
 
     /** How many calls such as random() were read, also by naming a query of WITH that has one. */
     int volatileCalls;

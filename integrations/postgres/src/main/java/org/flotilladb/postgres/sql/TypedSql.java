@@ -34,7 +34,7 @@ public final class TypedSql {
 
     private final Map<String, String> settings;
     private final ZoneId zone;
-    private final boolean suitsAnyTypes;
+    private final boolean hasOwnCalls;
 
     private TypedSql(String text, StatementInput from, @Nullable List<ResultColumn> columns) {
         this.text = text;
@@ -43,7 +43,7 @@ public final class TypedSql {
         tables = from.tables;
         settings = from.settings;
         zone = from.surroundings.zone();
-        suitsAnyTypes = from.suitsAnyTypes;
+        hasOwnCalls = from.hasOwnCalls;
     }
 
     /**
@@ -68,7 +68,7 @@ public final class TypedSql {
             for (Term column : query.columns()) {
                 terms.add(to.casts.closed(column));
             }
-            sql = withWildcard(query, to);
+            sql = query.sql(to);
         } else if (to.accept("CALL")) {
             sql = "CALL " + to.casts.foreign(to.expressions.read(new Scope(null)));
         } else {
@@ -77,25 +77,11 @@ public final class TypedSql {
         if (to.at < tokens.size()) {
             throw to.syntaxError();
         }
-        to.suitsAnyTypes &= kind == StatementKind.QUERY;
         boolean hasOwnResult = !explain.isEmpty() || (terms == null && kind != StatementKind.CHANGE);
         return new TypedSql(
                 explain + sql,
                 to,
                 hasOwnResult ? described(explain + sql, null, to) : terms == null ? null : columns(sql, terms, to));
-    }
-
-    /** The result of {@code SELECT * FROM t} shows by itself that the table has changed. */
-    private static String withWildcard(Query query, StatementInput to) throws SQLException {
-        boolean isWholeTable = to.suitsAnyTypes
-                && to.in.is(0, "SELECT", "*", "FROM")
-                && to.tables.size() == 1
-                && query.columns().size()
-                        == to.tables.values().iterator().next().columns().size()
-                && !to.in.has("USING")
-                && !to.in.has("ORDER");
-        to.suitsAnyTypes &= isWholeTable || !to.hasWildcard;
-        return isWholeTable ? "SELECT *" + query.tail() : query.sql(to);
     }
 
     private static @Nullable List<ResultColumn> columns(String sql, List<Term> terms, StatementInput to)
@@ -111,15 +97,13 @@ public final class TypedSql {
                 ? new ResultColumn(
                         term.name(),
                         Objects.requireNonNull(stored.column().type()),
-                        stored.column().modifier(),
-                        stored.column().stored())
-                : new ResultColumn(term.name(), Objects.requireNonNull(term.type()), -1, null);
+                        stored.column().modifier())
+                : new ResultColumn(term.name(), Objects.requireNonNull(term.type()), -1);
     }
 
     /** Asks the database for the types that only it knows. Returns null if the statement has no rows. */
     private static @Nullable List<ResultColumn> described(String sql, @Nullable List<Term> terms, StatementInput to)
             throws SQLException {
-        to.suitsAnyTypes = false;
         try (PreparedStatement prepared = to.surroundings.tables().connection.prepareStatement(sql)) {
             ResultSetMetaData shape = prepared.getMetaData();
             if (shape == null) {
@@ -144,48 +128,34 @@ public final class TypedSql {
         return columns;
     }
 
-    /**
-     * Whether the statement would have the same translation now. That asks the database for each table once in a transaction, except for
-     * a query that is right for columns of any type. Its result is {@linkplain #checkResult checked} instead.
-     */
-    public boolean isCurrent(Surroundings now) throws SQLException {
+    /** Whether it may have effects that its text does not show. */
+    public boolean hasOwnCalls() {
+        return hasOwnCalls;
+    }
+
+    /** Whether the settings that the translation has read still have their values. */
+    public boolean fitsSettings(Surroundings now) throws SQLException {
         for (Map.Entry<String, String> setting : settings.entrySet()) {
             if (!setting.getValue().equals(now.settings().get(setting.getKey()))) {
-                return false;
-            }
-        }
-        for (Map.Entry<List<String>, TableShapes.Shape> table :
-                suitsAnyTypes ? Map.<List<String>, TableShapes.Shape>of().entrySet() : tables.entrySet()) {
-            if (!table.getValue().equals(now.tables().find(table.getKey()))) {
                 return false;
             }
         }
         return zone.equals(now.zone());
     }
 
-    /** Throws if a table has changed, so that the client would misread the result. */
-    public void checkResult(ResultSetMetaData shape) throws SQLException {
-        List<ResultColumn> expected = Objects.requireNonNull(columns);
-        boolean isSame = shape.getColumnCount() == expected.size();
-        for (int i = 0; isSame && suitsAnyTypes && i < expected.size(); i++) {
-            isSame = expected.get(i).describes(shape, i + 1);
+    /** Whether its tables still have the same columns. */
+    public boolean fitsTables(TableShapes now) throws SQLException {
+        for (Map.Entry<List<String>, TableShapes.Shape> table : tables.entrySet()) {
+            if (!table.getValue().equals(now.find(table.getKey()))) {
+                return false;
+            }
         }
-        if (!isSame) {
-            throw new PgException("0A000", PgException.STALE_PLAN);
-        }
+        return true;
     }
 
     /** Whether a client that knows the other's parameters and columns can use this one. */
     public boolean replaces(TypedSql other) {
-        return parameters.bound.equals(other.parameters.bound)
-                && (columns == null || other.columns == null
-                        ? columns == other.columns
-                        : columns.stream()
-                                .map(ResultColumn::forClient)
-                                .toList()
-                                .equals(other.columns.stream()
-                                        .map(ResultColumn::forClient)
-                                        .toList()));
+        return parameters.bound.equals(other.parameters.bound) && Objects.equals(columns, other.columns);
     }
 
     /** An estimate of its memory. */
@@ -228,7 +198,10 @@ public final class TypedSql {
     /** @param values those of the client, from {@link #decode} */
     public void bind(PreparedStatement statement, List<@Nullable Object> values) throws SQLException {
         for (Map.Entry<Integer, Integer> parameter : parameters.numbers.entrySet()) {
-            Object value = values.get(parameter.getKey());
+            int index = parameter.getKey();
+            Object value = index < 0
+                    ? PgFunctions.text("like_prefix", PgFunctions.toValue(values.get(~index)))
+                    : values.get(index);
             if (value instanceof PgInterval || value instanceof Object[]) {
                 statement.setObject(parameter.getValue(), PgFunctions.toValue(value));
             } else if (value instanceof byte[] bytes

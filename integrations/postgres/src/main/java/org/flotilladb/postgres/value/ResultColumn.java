@@ -26,15 +26,10 @@ import org.h2.api.Interval;
 import org.h2.value.ValueInterval;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A column of a result.
- *
- * @param stored the name of the table's column; null for an expression
- */
-public record ResultColumn(
-        String name, WireType type, int modifier, @Nullable String stored) {
+/** A column of a result, as a client is told. */
+public record ResultColumn(String name, WireType type, int modifier) {
     public static ResultColumn text(String name) {
-        return new ResultColumn(name, WireType.TEXT, -1, null);
+        return new ResultColumn(name, WireType.TEXT, -1);
     }
 
     public static ResultColumn of(ResultSetMetaData columns, int index, String name) throws SQLException {
@@ -47,24 +42,7 @@ public record ResultColumn(
         // Clients round to the scale, which only stored values are sure to have.
         boolean isStored = !columns.getTableName(index).isEmpty() && !type.isArray() && !typeName.equals("DECFLOAT");
         int modifier = isStored ? type.modifier(columns.getPrecision(index), columns.getScale(index)) : -1;
-        return new ResultColumn(name, type, modifier, columns.getColumnName(index));
-    }
-
-    /** Whether a client that knows this description can read that column. */
-    public boolean describes(ResultSetMetaData columns, int index) throws SQLException {
-        if (stored == null) {
-            return true;
-        }
-        // An alias stands for a column that the text names, and a label for one of a wildcard.
-        String label = columns.getColumnLabel(index);
-        return (label.startsWith("$") || label.equals(stored))
-                && type.equals(WireType.of(columns, index))
-                && (modifier < 0 || modifier == type.modifier(columns.getPrecision(index), columns.getScale(index)));
-    }
-
-    /** Only what a client is told. */
-    public ResultColumn forClient() {
-        return new ResultColumn(name, type, modifier, null);
+        return new ResultColumn(name, type, modifier);
     }
 
     /** Returns the value in the class that {@link TextFormat} and {@link BinaryFormat} expect. A LOB borrows its memory first. */

@@ -287,7 +287,7 @@ final class SessionOperations implements MarkerGate.Announcements {
     @SuppressWarnings("ReferenceEquality") // The same object means that nothing has changed.
     void complete(SessionResponse.Builder response) throws SQLException {
         result = null;
-        response.setInTransaction(session.inTransaction());
+        response.setInTransaction(session.inTransaction()).setCatalogVersion(session.catalogVersion());
         gate.guards().operationEnds(response);
         KeptState state = session.keptState();
         if (state != sentState
