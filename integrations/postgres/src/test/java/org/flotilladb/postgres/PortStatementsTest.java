@@ -176,9 +176,24 @@ class PortStatementsTest {
                 run(client, "CREATE TEMP TABLE IF NOT EXISTS picked (id INT); INSERT INTO picked VALUES (1)");
                 assertEquals("1", rows(client, "TABLE picked"));
             }
+            run(port.admin, "CREATE SCHEMA shelf; CREATE TABLE shelf.picked (id INT)");
+            run(other, "SET search_path = shelf; INSERT INTO picked VALUES (2)");
+            assertEquals("1|2", rows(other, "TABLE picked"));
             run(one, "DISCARD ALL");
             assertState("42P01", () -> run(one, "TABLE picked"));
             assertState("0A000", () -> run(one, "CREATE TEMP TABLE IF NOT EXISTS items (id INT)"));
+        }
+    }
+
+    @Test
+    void timeoutAfterASavepointLosesNoWriteSilently() throws Exception {
+        try (RawClient client = port.raw()) {
+            assertEquals(
+                    "C C C C E:57014 Z:E",
+                    client.query("BEGIN; INSERT INTO items VALUES (1); SAVEPOINT s; SET statement_timeout = 50; "
+                            + ENDLESS));
+            assertEquals("C C Z:I", client.query("ROLLBACK TO s; COMMIT"));
+            assertEquals("1", ids());
         }
     }
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Queries that H2 answers wrongly have the right result, wherever they stand. */
 @Tag("heavy")
@@ -101,6 +102,28 @@ class CorrectedQueriesTest {
             assertEquals(List.of("3"), last(db, SCHEMA + "; " + merge));
             assertEquals(List.of("3"), last(db, merge));
             assertEquals(List.of("0"), last(h2, SCHEMA + "; " + merge));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PostgreSQL", "MSSQLServer", "DB2", "HSQLDB"})
+    void groupingIsRefusedWhereH2DropsAKey(String mode) throws SQLException {
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:;MODE=" + mode)) {
+            ComparedRun.execute(db, "CREATE TABLE p (a INT, b INT); INSERT INTO p VALUES (1, 1), (1, 2)");
+            for (String wrong :
+                    List.of("SELECT a + 1 FROM p GROUP BY a + 1, b + 1", "SELECT ABS(a) FROM p GROUP BY (a, ABS(b))")) {
+                assertEquals(
+                        "HYC00",
+                        assertThrows(SQLException.class, () -> ComparedRun.execute(db, wrong))
+                                .getSQLState(),
+                        wrong);
+            }
+            for (String right : List.of(
+                    "SELECT a + 1 AS n FROM p GROUP BY a + 1, b + 1",
+                    "SELECT a + 1, b + 1 FROM p GROUP BY (a + 1), b + 1 ORDER BY 1",
+                    "SELECT DISTINCT ABS(p.b) FROM p GROUP BY ABS(b)")) {
+                assertEquals(2, ComparedRun.execute(db, right).size(), right);
+            }
         }
     }
 

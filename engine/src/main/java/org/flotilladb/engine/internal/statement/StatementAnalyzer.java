@@ -188,6 +188,9 @@ public final class StatementAnalyzer {
             return result(Kind.SCRIPT_FILE, List.of());
         }
         parts.add(statement);
+        if (parts.groupKeys.lackOneOf(sql, session.getMode())) {
+            traits.add(Trait.LOSES_GROUP_KEY);
+        }
         Kind kind = Kind.OTHER;
         switch (statement) {
             case Query _, Call _ -> {

@@ -87,6 +87,8 @@ public record StatementDescription(
         WRITES_BY_KEY,
         /** H2 would take a column of its RIGHT JOIN from the wrong side, so Flotilla rejects it. */
         MISTAKES_JOIN_COLUMN,
+        /** H2 has dropped a key of its GROUP BY, so Flotilla rejects it. */
+        LOSES_GROUP_KEY,
         /** It compares or sorts what a JSON function returns, which H2 would do by its bytes. So Flotilla rejects it. */
         COMPARES_JSON,
 
@@ -128,6 +130,10 @@ public record StatementDescription(
             return SqlErrorConverter.twoPhaseCommit();
         } else if (has(Trait.MISTAKES_JOIN_COLUMN)) {
             return SqlErrorConverter.mistakenJoinColumn();
+        } else if (has(Trait.LOSES_GROUP_KEY)) {
+            return SqlErrorConverter.unsupported(
+                    "In this mode, to group by an expression beside one without a name",
+                    "give each expression of the select list an alias, and sort by these");
         } else if (has(Trait.JOINS_JSON)) {
             return SqlErrorConverter.unsupported(
                     "The operator || for JSON", "set each member with jsonb_set, or cast both sides to a text");

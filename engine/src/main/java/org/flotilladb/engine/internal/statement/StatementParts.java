@@ -13,6 +13,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.query.Query;
+import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
@@ -41,6 +42,8 @@ final class StatementParts {
 
     /** The tables that have rows of their own. */
     final List<Table> tables = new ArrayList<>();
+
+    final GroupKeys groupKeys = new GroupKeys();
 
     int queries;
     /** How often the statements name a table or another source of rows. */
@@ -104,6 +107,9 @@ final class StatementParts {
             traits.add(Trait.PASSES_CONNECTION);
         }
         generatesRows |= part instanceof TableFunction;
+        if (part instanceof Select select) {
+            groupKeys.add(select);
+        }
         if (H2Expressions.ownFunctionName(part).endsWith("ADVISORY_XACT_LOCK")) {
             traits.add(Trait.LOCKS_ROWS);
         } else if (MisreadValues.of(session, part) instanceof Trait refused) {

@@ -44,12 +44,12 @@ final class Definitions {
         int object = to.is("TRUNCATE") && !in.is(1, "TABLE") ? 0 : in.find(1, OBJECTS);
         if (in.isIn(0, Set.of("CREATE", "ALTER", "DROP", "TRUNCATE")) && object <= 4 && object < in.size()) {
             to.at = object + 1;
-            boolean isOptional = !(to.copy("IF", "EXISTS") + to.copy("IF", "NOT", "EXISTS")).isEmpty();
+            to.accept("IF", "EXISTS");
+            to.accept("IF", "NOT", "EXISTS");
             define(
                     in.at(0).upper() + " "
                             + (object == 0 ? "TABLE" : in.at(object).upper()),
-                    object,
-                    isOptional);
+                    object);
         }
         StringBuilder sql = new StringBuilder();
         for (to.at = 0; to.at < in.size(); sql.append(' ')) {
@@ -70,9 +70,9 @@ final class Definitions {
         return sql.toString().strip();
     }
 
-    private void define(String statement, int object, boolean isOptional) throws SQLException {
+    private void define(String statement, int object) throws SQLException {
         switch (statement) {
-            case "CREATE TABLE" -> createTable(object, isOptional);
+            case "CREATE TABLE" -> createTable(object);
             case "CREATE VIEW" -> {
                 table();
                 query(to.names(), false);
@@ -144,15 +144,24 @@ final class Definitions {
         return new Scope(null).add(Scope.Relation.of(List.of(), "", columns));
     }
 
-    private void createTable(int object, boolean isOptional) throws SQLException {
+    private void createTable(int object) throws SQLException {
         int name = to.at;
         boolean exists = !table().isEmpty();
-        if (in.isIn(object - 1, Set.of("TEMP", "TEMPORARY"))) {
+        boolean isTemporary = in.isIn(object - 1, Set.of("TEMP", "TEMPORARY"));
+        if (!isTemporary
+                && !in.is(name + 1, ".")
+                && tables.temporaryTables().stream()
+                        .anyMatch(each ->
+                                each.getLast().equalsIgnoreCase(in.at(name).unquoted()))) {
+            throw PgException.unsupported("a table with the name of a temporary table", "drop that one first");
+        } else if (isTemporary) {
             // In H2 it would belong to all sessions, and it cannot hide another table.
             replacements.put(1, new Replacement(object, "LOCAL TEMPORARY"));
+            tables.hasTemporaryTables = true;
             if (exists
-                    && isOptional
-                    && tables.temporaryTables().stream().noneMatch(in.at(name).unquoted()::equalsIgnoreCase)) {
+                    && tables.temporaryTables().stream()
+                            .noneMatch(each ->
+                                    each.getLast().equalsIgnoreCase(in.at(name).unquoted()))) {
                 throw PgException.unsupported(
                         "a temporary table with the name of another table", "choose another name");
             }

@@ -34,6 +34,9 @@ public final class TableShapes {
     final NameRules rules;
     private final Map<List<String>, Shape> kept = new HashMap<>();
 
+    /** Whether the session has ever defined one. */
+    boolean hasTemporaryTables;
+
     public TableShapes(Connection connection, NameRules rules) {
         this.connection = connection;
         this.rules = rules;
@@ -71,6 +74,13 @@ public final class TableShapes {
     }
 
     private Shape search(List<String> path) throws SQLException {
+        // In H2, a table of the present schema would hide a temporary one that was created in another.
+        for (List<String> temporary : path.size() == 1 ? temporaryTables() : List.<List<String>>of()) {
+            if (temporary.getLast().equals(path.getFirst())
+                    || temporary.getLast().equals(NameRules.otherCase(path.getFirst()))) {
+                return read(temporary);
+            }
+        }
         SQLException first = null;
         Set<List<String>> tried = new HashSet<>();
         for (int variant = 0; variant < 4; variant++) {
@@ -103,8 +113,12 @@ public final class TableShapes {
         };
     }
 
+    private static String sql(List<String> names) {
+        return names.stream().map(NameRules::quoted).collect(Collectors.joining("."));
+    }
+
     private Shape read(List<String> names) throws SQLException {
-        String sql = names.stream().map(NameRules::quoted).collect(Collectors.joining("."));
+        String sql = sql(names);
         try {
             return new Shape(sql, names.getLast(), describe("SELECT * FROM " + sql));
         } catch (SQLException e) {
@@ -140,14 +154,17 @@ public final class TableShapes {
         }
     }
 
-    /** The stored names of the session's own tables. */
-    List<String> temporaryTables() throws SQLException {
-        List<String> names = new ArrayList<>();
+    /** The session's own tables, with their schemas. */
+    List<List<String>> temporaryTables() throws SQLException {
+        List<List<String>> names = new ArrayList<>();
+        if (!hasTemporaryTables) {
+            return names;
+        }
         try (Statement query = connection.createStatement();
                 ResultSet rows = query.executeQuery(
-                        "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_TYPE = 'LOCAL TEMPORARY'")) {
+                        "SELECT TABLE_SCHEMA, TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_TYPE = 'LOCAL TEMPORARY'")) {
             while (rows.next()) {
-                names.add(rows.getString(1));
+                names.add(List.of(rows.getString(1), rows.getString(2)));
             }
         }
         return names;
@@ -155,9 +172,9 @@ public final class TableShapes {
 
     public void dropTemporaryTables() throws SQLException {
         forget();
-        for (String name : temporaryTables()) {
+        for (List<String> names : temporaryTables()) {
             try (Statement drop = connection.createStatement()) {
-                drop.execute("DROP TABLE IF EXISTS " + NameRules.quoted(name) + " CASCADE");
+                drop.execute("DROP TABLE IF EXISTS " + sql(names) + " CASCADE");
             }
         }
     }
