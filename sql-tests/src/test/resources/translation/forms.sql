@@ -152,3 +152,16 @@ SELECT COUNT(*) FROM own => 3
 SELECT doc->'tags'->>r.i FROM a JOIN SYSTEM_RANGE(0, 99) r(i) ON doc->'tags'->r.i IS NOT NULL ORDER BY 1 => x; y
 MERGE INTO b KEY (id) SELECT g, COUNT(*) FROM a GROUP BY g => 2
 INSERT INTO a (id, g) SELECT * FROM OLD TABLE (DELETE FROM b WHERE id = 4) => 1
+
+# A type of the user gains a value, and checks one
+CREATE TYPE mood AS ENUM ('sad', 'ok')
+CREATE DOMAIN positive AS INT CHECK (VALUE > 0)
+CREATE TABLE days (id positive PRIMARY KEY, m mood)
+INSERT INTO days VALUES (1, 'sad')
+ALTER TYPE mood ADD VALUE 'happy'
+INSERT INTO days VALUES (2, 'happy')
+SELECT id, m FROM days ORDER BY id => 1 sad; 2 happy
+DELETE FROM days WHERE id IN (SELECT id FROM days d WHERE (SELECT COUNT(*) FROM days e WHERE e.id < d.id) = 1) RETURNING m => happy
+SELECT id FROM days WHERE id IN (SELECT id FROM days d WHERE (SELECT MAX(e.id) FROM days e WHERE e.id = d.id) || 'x' = '1x') => 1
+CREATE TABLE docs (doc JSON CHECK (doc->>'a' IS NOT NULL))
+INSERT INTO docs VALUES (JSON '{}') => !23513

@@ -135,6 +135,20 @@ public final class PgFunctions {
         return switch (name) {
             case "format" -> ScalarText.format(in.type(0), in.object(1, in.type(0)), in.zone(2));
             case "parse" -> ScalarText.parse(in.type(0), in.text(1), in.zone(2));
+            case "format_each" -> {
+                List<@Nullable String> texts = new ArrayList<>();
+                for (Value element : ((ValueArray) in.values[1]).getList()) {
+                    texts.add(text("format", in.values[0], element, in.values[2]));
+                }
+                yield ArrayText.format(texts);
+            }
+            case "parse_each" -> {
+                List<@Nullable Object> elements = new ArrayList<>();
+                for (String element : ArrayText.parse(in.text(1))) {
+                    elements.add(element == null ? null : ScalarText.parse(in.type(0), element, in.zone(2)));
+                }
+                yield elements.toArray();
+            }
             case "length" -> PgStrings.length(in.text(0));
             case "substr" -> {
                 long count = in.values.length > 2 ? in.integer(2) : Long.MAX_VALUE / 2;

@@ -139,6 +139,61 @@ class PortStatementsTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "TRUNCATE items; SELECT 1 / 0",
+                "DELETE FROM items WHERE ctid = (SELECT min(i.ctid) FROM items i)",
+                "CREATE TABLE docs (doc jsonb UNIQUE)",
+                "CREATE TABLE counted (id serial); UPDATE counted SET id = DEFAULT",
+                "CREATE TABLE numbered (id serial); ALTER TABLE numbered ALTER id SET DEFAULT 7",
+                "CREATE TABLE shown (id int); CREATE VIEW showing AS TABLE shown; ALTER TABLE shown RENAME TO hidden",
+                "SELECT id FROM items WHERE id IN (SELECT id FROM items ORDER BY random() LIMIT 1)",
+                "SELECT x'ff'"
+            })
+    void statementThatH2ReadsInAnotherWayIsRefused(String sql) throws Exception {
+        try (Connection client = port.client("app", "pw", "&preferQueryMode=simple")) {
+            assertState("0A000", () -> run(client, sql));
+        }
+    }
+
+    @Test
+    void definitionFindsTheObjectThatAClientSees() throws Exception {
+        try (TestPort lower = new TestPort(";DATABASE_TO_LOWER=TRUE", PostgresPort.Limits.DEFAULT);
+                Connection other = lower.client();
+                Connection client = port.client()) {
+            run(other, "CREATE TABLE keep (id int); CREATE TABLE \"API\" (id int); DROP TABLE IF EXISTS \"KEEP\", api");
+            assertEquals("0", rows(other, "SELECT count(*) FROM keep, \"API\""));
+            run(
+                    client,
+                    "ALTER TABLE \"items\" ADD n int; CREATE UNIQUE INDEX one_n ON items (n); DROP INDEX IF EXISTS \"one_n\"");
+            run(
+                    client,
+                    "CREATE SEQUENCE tickets; INSERT INTO items VALUES (nextval('tickets'), 7), (nextval('tickets'::regclass), 7)");
+            assertEquals("1|2", ids());
+            assertEquals(2, client.createStatement().executeUpdate("CREATE TABLE copied AS TABLE items"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "SELECT TOP 50 PERCENT x FROM SYSTEM_RANGE(1, 2) | 1",
+                "SELECT x FROM SYSTEM_RANGE(1, 3) QUALIFY row_number() OVER (ORDER BY x) > 1 LIMIT 1, 1 | 3",
+                "SELECT extract(iso_day_of_week FROM DATEADD(DAY, 1, timestamp '2024-01-01') + 1) | 3",
+                "SELECT LISTAGG(a, '+') WITHIN GROUP (ORDER BY a DESC) FROM TABLE(a INT = (1, 2)) | 2+1",
+                "SELECT DECODE(@n := 3, 3, 'three', 'other') | three",
+                "SELECT '\\x01'::bytea = X'01' | t",
+                "SELECT * EXCEPT (a) FROM (VALUES (1, IFNULL(NULL, 2))) v (a, b) | 2"
+            })
+    void ownSqlOfFlotillaPasses(String sql, String result) throws Exception {
+        try (Connection client = port.client()) {
+            assertEquals(result, rows(client, sql));
+        }
+    }
+
     @Test
     void scriptWithAnOpenCommentRunsNothing() throws Exception {
         try (RawClient client = port.raw()) {

@@ -65,15 +65,18 @@ public final class CatalogChange {
 
     /**
      * Returns whether another definition still has the types of an earlier object. H2 compiles a view again only for the tables and views
-     * of its outermost FROM clause.
+     * of its outermost FROM clause. And a table reads its rows with the values that an ENUM had before ALTER TYPE.
      */
     public boolean outdatesQueries() {
-        return Stream.concat(former.stream(), written.stream())
-                .filter(Definition::isInSchema)
-                .anyMatch(changed -> catalog.dependents(List.of(changed)).stream()
-                        .filter(user -> !written.contains(user))
-                        .anyMatch(user ->
-                                user.hasInnerQuery() || (user.isView() && changed.type() != DbObject.TABLE_OR_VIEW)));
+        return former.stream()
+                        .anyMatch(each -> each.type() == DbObject.DOMAIN
+                                && !catalog.dependents(List.of(each)).isEmpty())
+                || Stream.concat(former.stream(), written.stream())
+                        .filter(Definition::isInSchema)
+                        .anyMatch(changed -> catalog.dependents(List.of(changed)).stream()
+                                .filter(user -> !written.contains(user))
+                                .anyMatch(user -> user.hasInnerQuery()
+                                        || (user.isView() && changed.type() != DbObject.TABLE_OR_VIEW)));
     }
 
     /**

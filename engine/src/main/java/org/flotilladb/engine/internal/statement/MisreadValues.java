@@ -11,6 +11,7 @@ import org.h2.command.query.Query;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.ConcatenationOperation;
+import org.h2.expression.DomainValueExpression;
 import org.h2.expression.Expression;
 import org.h2.expression.Subquery;
 import org.h2.expression.ValueExpression;
@@ -90,9 +91,11 @@ final class MisreadValues {
     /** Null until H2 has prepared it, which it does late within a subquery. */
     private static @Nullable TypeInfo typeOf(Expression value) {
         Expression plain = value.getNonAliasExpression();
-        return plain instanceof Subquery scalar
-                ? typeOf(scalar.getQuery().getExpressions().getFirst())
-                : plain.getType();
+        return plain instanceof DomainValueExpression
+                ? null
+                : plain instanceof Subquery scalar
+                        ? typeOf(scalar.getQuery().getExpressions().getFirst())
+                        : plain.getType();
     }
 
     private static boolean isComposite(@Nullable TypeInfo type) {

@@ -114,6 +114,7 @@ public final class ClientSession implements AutoCloseable {
         if (error.isFatal()) {
             throw error;
         }
+        String rest = transaction.hasDefined() ? ". The DDL before it in this transaction stays in effect" : "";
         if (!connection.isClosed()) {
             transaction.fail(error.getSQLState());
         }
@@ -121,7 +122,10 @@ public final class ClientSession implements AutoCloseable {
             throw PgException.fatal(error.getSQLState(), String.valueOf(error.getMessage()));
         }
         awaitsSync = !endsRound;
-        out.error(error);
+        out.error(
+                rest.isEmpty() || error.getSQLState().equals("0A000")
+                        ? error
+                        : new PgException(error.getSQLState(), error.getMessage() + rest));
     }
 
     private void ready() throws IOException, PgException {

@@ -408,6 +408,7 @@ final class StatementPlanner implements AutoCloseable {
         private final boolean onlyReads;
         private final boolean mayCommit;
         private final boolean truncates;
+        private final @Nullable TokenList countOfNewRows;
 
         /** An error while its rows are sent must still undo its changes. */
         private final boolean needsTransaction;
@@ -415,6 +416,7 @@ final class StatementPlanner implements AutoCloseable {
         DatabasePlan(TokenList tokens, List<Integer> declaredOids) throws SQLException {
             super(login.connection(), tables, tokens, declaredOids);
             truncates = tokens.is(0, "TRUNCATE");
+            countOfNewRows = StatementKind.countOfNewRows(tokens);
             boolean isDefinition = StatementKind.of(tokens) == StatementKind.DEFINITION;
             mayCommit = isDefinition && !tokens.is(0, "SET", "@");
             onlyReads = StatementKind.onlyReads(tokens)
@@ -429,8 +431,9 @@ final class StatementPlanner implements AutoCloseable {
                         "25006", "the transaction is read-only: run this statement in one that may write");
             }
             login.checkRights();
-            if (truncates && transaction.status() == 'T') {
-                throw PgException.unsupported("TRUNCATE in a transaction", "use DELETE, which a rollback undoes");
+            if (truncates && (transaction.status() == 'T' || !isAlone)) {
+                throw PgException.unsupported(
+                        "TRUNCATE in a transaction", "send it alone, or use DELETE, which a rollback undoes");
             } else if (mayCommit && (transaction.hasBegun() || transaction.status() == 'T')) {
                 transaction.beforeDefinition();
                 out.warning("01000", "DDL commits at once, and a rollback does not undo it");
@@ -445,7 +448,16 @@ final class StatementPlanner implements AutoCloseable {
             Outcome outcome = runPrepared(parameters, false);
             transaction.definitionRan();
             definitions++;
-            return outcome;
+            if (countOfNewRows == null) {
+                return outcome;
+            }
+            Outcome count = new DatabasePlan(countOfNewRows, List.of()).run(List.of(), isAlone);
+            try {
+                String tag = "SELECT " + Objects.requireNonNull(count.nextRow())[0];
+                return rows -> tag;
+            } finally {
+                count.close();
+            }
         }
 
         @Override

@@ -39,7 +39,7 @@ final class TransactionBlock {
     /** Whether such a statement may have written or locked rows. */
     private boolean hasWritten;
 
-    /** Whether DDL has run since BEGIN. */
+    /** Whether DDL has run in it. */
     private boolean hasDefined;
 
     /** Null for the default of the session. */
@@ -206,8 +206,16 @@ final class TransactionBlock {
         savepoints.clear();
     }
 
-    void definitionRan() {
-        hasDefined = state == State.EXPLICIT;
+    /** H2 would keep CREATE SEQUENCE and a few others in the transaction. */
+    void definitionRan() throws SQLException {
+        hasDefined = state != State.IDLE;
+        if (hasBegun) {
+            connection.commit();
+        }
+    }
+
+    boolean hasDefined() {
+        return hasDefined;
     }
 
     /** For COMMIT and ROLLBACK. Returns whether it has committed. */

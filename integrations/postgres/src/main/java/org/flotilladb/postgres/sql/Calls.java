@@ -47,6 +47,9 @@ final class Calls {
     private static final Set<String> JSON_MAKERS =
             Set.of("json_object", "json_array", "json_objectagg", "json_arrayagg");
 
+    /** The fields of times that only H2 has. */
+    private static final Pattern OWN_FIELD = Pattern.compile("(?i)(iso_|day_?of|week_|nano)\\w+");
+
     private static final Set<String> VOLATILE = Set.of("random", "gen_random_uuid", "uuid_generate_v4", "nextval");
 
     private final StatementInput to;
@@ -96,7 +99,9 @@ final class Calls {
         to.volatileCalls += VOLATILE.contains(known) ? 1 : 0;
         boolean isKnown = isOfPostgres
                 && Meanings.has(known)
-                && !to.surroundings.ownFunctions().contains(known);
+                && !to.surroundings.ownFunctions().contains(known)
+                && !(known.equals("decode")
+                        && to.in.split(to.at + 1, to.in.next(to.at) - 1, ",").size() > 2);
         return (isKnown ? known(known, scope) : foreign(written, known, scope)).named(name, true);
     }
 
@@ -109,6 +114,12 @@ final class Calls {
                 && to.in.string(to.at + 1) instanceof String setting) {
             to.at += 3;
             return Term.of(Term.quoted(to.setting(setting)), WireType.TEXT);
+        } else if (name.equals("nextval")
+                && to.in.is(to.at + 2, "::", "regclass", ")")
+                && to.in.string(to.at + 1) instanceof String sequence) {
+            to.at += 5;
+            to.volatileCalls++;
+            return apply(name, List.of(Term.string(sequence)));
         } else if (CLOCKS.contains(name) && to.in.at(to.at + 1).text().matches("[0-6]")) {
             return Term.of(
                     name + to.copyTo(to.in.next(to.at)), apply(name, List.of()).type());
@@ -147,6 +158,11 @@ final class Calls {
         to.expect(isExtract ? "FROM" : ",");
         Term value = to.expressions.read(scope);
         to.expect(")");
+        if (OWN_FIELD.matcher(field.unquoted()).matches()) {
+            return Term.of(
+                    name + "(" + field.unquoted() + (isExtract ? " FROM " : ", ") + to.casts.foreign(value) + ")",
+                    isExtract ? WireType.of(PgType.INT4) : value.type());
+        }
         return apply(name, List.of(Term.string(NameRules.lower(field.unquoted())), value));
     }
 
@@ -213,7 +229,17 @@ final class Calls {
 
     private Term apply(String name, List<Term> arguments, Clauses clauses) throws SQLException {
         List<String> texts = new ArrayList<>();
-        if (!name.equals("count") && arguments.stream().anyMatch(Term::isForeign)) {
+        if (name.equals("array_agg")
+                && arguments.size() == 1
+                && arguments.getFirst().isForeign()) {
+            // A client knows such a value, that of an ENUM for example, as a text.
+            return apply(
+                    name,
+                    List.of(to.casts.convert(arguments.getFirst(), WireType.TEXT, Meanings.Occasion.EXPLICIT, false)),
+                    clauses);
+        } else if (name.matches("greatest|least") && arguments.stream().anyMatch(each -> each.has(PgType.BPCHAR))) {
+            throw PgException.unsupported(name + " of the type character", "cast the arguments to text");
+        } else if (!name.equals("count") && arguments.stream().anyMatch(Term::isForeign)) {
             for (Term argument : arguments) {
                 texts.add(argument.isOpen() ? argument.sql() : to.casts.foreign(argument));
             }
@@ -357,7 +383,9 @@ final class Calls {
                         ? Term.of(to.queries.read(scope).sql(to), null)
                         : to.expressions.read(scope);
                 checkJsonMember(name, term);
-                String text = to.casts.foreign(term);
+                String text = term.detail() instanceof Term.Row && !JSON_MAKERS.contains(name)
+                        ? raw(term)
+                        : to.casts.foreign(term);
                 sql.add(text);
                 probe.add(probe(term, text));
                 expectsValue = false;
@@ -401,6 +429,7 @@ final class Calls {
     private static String probe(Term term, String sql) {
         if (term.detail() instanceof Term.Literal
                 || term.detail() instanceof Term.Constant
+                || term.detail() instanceof Term.Row
                 || (term.isForeign() && term.detail() == null)) {
             return sql;
         }
@@ -412,7 +441,7 @@ final class Calls {
     Term probed(String sql, String probe) throws SQLException {
         try {
             KnownColumn column =
-                    to.surroundings.tables().describe("SELECT " + probe).getFirst();
+                    to.surroundings.tables().describe("SELECT (" + probe + ")").getFirst();
             Term term = Term.column(sql, column);
             return Term.of(term.sql(), term.type());
         } catch (SQLException e) {

@@ -62,6 +62,9 @@ final class Casts {
         if (term.detail() instanceof Term.Parameter parameter && term.isOpen()) {
             return to.parameters.typed(parameter.index(), type).named(term.name(), term.isNamed());
         } else if (term.detail() instanceof Term.Literal literal) {
+            if (term.sql().startsWith("X'") && !type.equals(WireType.of(PgType.BYTEA))) {
+                throw PgException.unsupported("a string of bits", "write bytes as in '\\x00ff'::bytea");
+            }
             Term value = literal.text() == null
                     ? Term.of(typed("NULL", type), type)
                     : constant(TextFormat.parse(type, literal.text(), to.surroundings.zoneOfLiterals()), type);
@@ -90,6 +93,20 @@ final class Casts {
             return occasion == Meanings.Occasion.EXPLICIT ? Term.of(typed(sql, type), type) : term;
         }
         String cast = Meanings.cast(from, type, occasion);
+        if (cast == null
+                && occasion == Meanings.Occasion.EXPLICIT
+                && type.isArray()
+                && (from.isArray() || from.isString())) {
+            cast = "CAST(@value('parse_each', '" + type.element() + "', " + (from.isArray() ? formatEach(from) : "$1")
+                    + ", $z) AS $t)";
+            cast = from.isArray()
+                            && !from.element().isString()
+                            && !type.element().isString()
+                    ? null
+                    : cast;
+        } else if (cast == null && occasion != Meanings.Occasion.IMPLICIT && from.isArray() && type.isString()) {
+            cast = formatEach(from);
+        }
         if (cast == null) {
             Term parsed = parsed(term, type);
             if (parsed != null) {
@@ -97,7 +114,7 @@ final class Casts {
             }
             throw PgException.unsupported(
                     "this conversion of " + term.typeName() + " to " + type.sqlName(-1),
-                    "write a cast, or two with text between them");
+                    "write a cast, or convert it through text");
         } else if (cast.equals("$1") || (cast.isEmpty() && leavesItToH2)) {
             return Term.of(
                     term.sql(),
@@ -109,6 +126,11 @@ final class Casts {
                 ? cast
                 : type.equals(WireType.of(PgType.NUMERIC)) ? "CAST($1 AS NUMERIC(19))" : "CAST($1 AS $t)";
         return Term.of(to.calls.expand(template, "", List.of(operand), type, Calls.Clauses.NONE), type);
+    }
+
+    private static String formatEach(WireType array) throws PgException {
+        Calls.arrayOf(array.scalar());
+        return "@text('format_each', '" + array.element() + "', $1, $z)";
     }
 
     /** Returns null unless the term is a parameter that the client has declared as a string. */
@@ -188,7 +210,7 @@ final class Casts {
     String assigned(Term given, @Nullable KnownColumn column) throws SQLException {
         WireType type = column == null ? null : column.type();
         if (column == null || type == null || given.isForeign()) {
-            return foreign(given);
+            return given.detail() instanceof Term.Row ? Calls.raw(given) : foreign(given);
         } else if (given.detail() instanceof Term.Literal literal && literal.text() == null) {
             return "NULL";
         }
@@ -297,7 +319,7 @@ final class Casts {
                 || ((term.has(PgType.INTERVAL) || term.has(PgType.BPCHAR))
                         && !(term.detail() instanceof Term.Stored))) {
             throw PgException.unsupported(
-                    "to remove equal values of the type " + term.typeName(), "use GROUP BY, or cast them to text");
+                    "to find duplicates of the type " + term.typeName(), "use GROUP BY, ->>, or a cast to text");
         }
         return term;
     }

@@ -2,6 +2,7 @@ package org.flotilladb.postgres.sql;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,12 +15,23 @@ import java.util.stream.IntStream;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.engine.postgres.PgType;
+import org.flotilladb.postgres.value.WireType;
 import org.flotilladb.postgres.wire.PgException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the types, expressions and queries within DDL, and finds the tables that it names. All else is copied. Used once. */
 final class Definitions {
-    private static final Set<String> OBJECTS = Set.of("TABLE", "VIEW", "INDEX", "DOMAIN", "SCHEMA");
+    private static final Set<String> OBJECTS = Set.of("TABLE", "VIEW", "INDEX", "DOMAIN", "TYPE", "SCHEMA", "SEQUENCE");
+
+    /** For each kind of object, the query of the names in INFORMATION_SCHEMA. */
+    private static final Map<String, String> NAMES = Map.of(
+            "INDEX", "INDEX_NAME FROM INFORMATION_SCHEMA.INDEXES",
+            "DOMAIN", "DOMAIN_NAME FROM INFORMATION_SCHEMA.DOMAINS",
+            "TYPE", "DOMAIN_NAME FROM INFORMATION_SCHEMA.DOMAINS",
+            "SCHEMA", "SCHEMA_NAME FROM INFORMATION_SCHEMA.SCHEMATA",
+            "SEQUENCE", "SEQUENCE_NAME FROM INFORMATION_SCHEMA.SEQUENCES",
+            "CONSTRAINT", "CONSTRAINT_NAME FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS");
+
     private static final Set<String> NO_COLUMNS =
             Set.of("CONSTRAINT", "PRIMARY", "UNIQUE", "FOREIGN", "CHECK", "LIKE", "EXCLUDE");
 
@@ -44,8 +56,13 @@ final class Definitions {
         int object = to.is("TRUNCATE") && !in.is(1, "TABLE") ? 0 : in.find(1, OBJECTS);
         if (in.isIn(0, Set.of("CREATE", "ALTER", "DROP", "TRUNCATE")) && object <= 4 && object < in.size()) {
             to.at = object + 1;
+            to.accept("CONCURRENTLY");
             to.accept("IF", "EXISTS");
-            to.accept("IF", "NOT", "EXISTS");
+            // Without that clause a new name is no lookup, and another schema may have it.
+            boolean looksUp = to.accept("IF", "NOT", "EXISTS") || !in.is(0, "CREATE") || in.is(object, "SCHEMA");
+            if (looksUp && NAMES.containsKey(in.at(object).upper()) && to.isName()) {
+                existingName(in.at(object).upper(), in.nameEnd(to.at) - 1);
+            }
             define(
                     in.at(0).upper() + " "
                             + (object == 0 ? "TABLE" : in.at(object).upper()),
@@ -93,9 +110,9 @@ final class Definitions {
             }
             case "ALTER TABLE" -> alterTable();
             case "DROP TABLE", "DROP VIEW", "TRUNCATE TABLE" -> to.list(this::table);
-            case "CREATE SCHEMA", "DROP SCHEMA" -> {
-                if (to.token().kind() == SqlToken.Kind.QUOTED_NAME || (to.isName() && !to.is("AUTHORIZATION"))) {
-                    schema();
+            case "DROP TYPE", "DROP DOMAIN" -> {
+                if (in.has("CASCADE")) {
+                    throw PgException.unsupported("to drop a type with CASCADE", "drop or alter its columns first");
                 }
             }
             default -> {}
@@ -112,30 +129,26 @@ final class Definitions {
         replacements.put(start, new Replacement(to.at, sql));
     }
 
-    private void schema() throws SQLException {
-        Set<String> existing = tables.schemas();
-        replace(() -> {
-            String name = to.rules.stored(to.name());
-            return NameRules.quoted(
-                    !existing.contains(name) && existing.contains(NameRules.otherCase(name))
-                            ? NameRules.otherCase(name)
-                            : name);
-        });
+    /** Gives the name at an index the case that an object has. Otherwise IF EXISTS would silently miss it. */
+    private void existingName(String kind, int index) throws SQLException {
+        List<String> candidates = to.rules.candidates(in.at(index));
+        List<String> existing = candidates.size() == 1 ? List.of() : tables.firstColumn("SELECT " + NAMES.get(kind));
+        candidates.stream()
+                .filter(existing::contains)
+                .findFirst()
+                .ifPresent(name -> replacements.put(index, new Replacement(index + 1, NameRules.quoted(name))));
     }
 
     /** Reads the name of a table, and returns its columns. A new name stays as it is written. */
     private List<KnownColumn> table() throws SQLException {
         to.accept("ONLY");
         int start = to.at;
-        List<String> path = to.path().stream().map(to.rules::stored).toList();
-        int end = to.at;
+        List<List<String>> path = tables.path(to.path());
         TableShapes.Shape shape = tables.findIfExists(path);
         if (shape != null) {
-            replacements.put(start, new Replacement(end, shape.sql()));
+            replacements.put(start, new Replacement(to.at, shape.sql()));
         } else if (path.size() == 2) {
-            to.at = start;
-            schema();
-            to.at = end;
+            existingName("SCHEMA", start);
         }
         return shape == null ? List.of() : shape.columns();
     }
@@ -192,9 +205,15 @@ final class Definitions {
                     return to.casts.assignedInQuery(column, columns.get(index));
                 }
                 String sql = to.casts.foreign(to.casts.closed(column));
-                return isTable && column.has(PgType.NUMERIC) && !(column.detail() instanceof Term.Stored)
-                        ? "CAST(" + sql + " AS DECFLOAT)"
-                        : sql;
+                // H2 would give the new column the size of the present values.
+                WireType type = Objects.requireNonNullElse(column.type(), WireType.TEXT);
+                boolean isSized = !column.isForeign()
+                        && !(column.detail() instanceof Term.Stored)
+                        && (type.element() == PgType.NUMERIC
+                                || type.element() == PgType.BYTEA
+                                || type.element().isString()
+                                || type.isArray());
+                return isTable && isSized ? "CAST(" + sql + " AS " + type.castName() + ")" : sql;
             };
 
             List<String> labels = new ArrayList<>();
@@ -255,6 +274,12 @@ final class Definitions {
 
     private void alterTable() throws SQLException {
         columns.addAll(table());
+        if (to.is("RENAME") && !to.is("RENAME", "CONSTRAINT")) {
+            checkNoViewNames(in.at(to.at - 1), to.is("RENAME", "TO") ? in.at(to.at - 1) : in.at(in.size() - 3));
+        }
+        if (to.is("RENAME") && in.is(to.at + 2, "TO") && !to.is("RENAME", "TO")) {
+            replacements.put(to.at, new Replacement(to.at + 1, "RENAME COLUMN"));
+        }
         if (to.is("ADD", "(")) {
             elements(to.at + 2, in.next(to.at + 1) - 1);
         } else {
@@ -262,10 +287,30 @@ final class Definitions {
         }
     }
 
+    /** In PostgreSQL a view follows its table or column. In H2 it keeps the name, and would read whatever gets that next. */
+    private void checkNoViewNames(SqlToken table, SqlToken renamed) throws SQLException {
+        for (String query : tables.firstColumn("SELECT VIEW_DEFINITION FROM INFORMATION_SCHEMA.VIEWS")) {
+            List<String> names = SqlToken.stream(query)
+                    .filter(SqlToken::isName)
+                    .map(SqlToken::unquoted)
+                    .toList();
+            if (!Collections.disjoint(names, to.rules.candidates(table))
+                    && !Collections.disjoint(names, to.rules.candidates(renamed))) {
+                throw PgException.unsupported(
+                        "to rename what a view reads", "drop the view, and create it again afterwards");
+            }
+        }
+    }
+
     /** Reads the beginning of an action of ALTER TABLE. Returns the column that it adds or alters. */
     private @Nullable KnownColumn action() throws SQLException {
         boolean adds = to.accept("ADD");
         if (!adds && !to.accept("ALTER") && !to.accept("DROP") && !to.accept("RENAME")) {
+            return null;
+        }
+        if (!adds && to.accept("CONSTRAINT")) {
+            to.accept("IF", "EXISTS");
+            existingName("CONSTRAINT", to.at);
             return null;
         }
         to.accept("COLUMN");
@@ -283,7 +328,10 @@ final class Definitions {
             return column;
         }
         to.at++;
-        if (!to.accept("TYPE") && !to.accept("SET", "DATA", "TYPE")) {
+        if (existing.isIdentity() && (to.is("SET", "DEFAULT") || to.is("DROP", "DEFAULT"))) {
+            throw PgException.unsupported(
+                    "to change the default of a serial", "it is an identity column here, so run DROP IDENTITY first");
+        } else if (!to.accept("TYPE") && !to.accept("SET", "DATA", "TYPE")) {
             return existing;
         }
         int type = to.at;
@@ -324,6 +372,9 @@ final class Definitions {
                 names(table());
             } else if (to.is("(") && in.isIn(to.at - 1, Set.of("KEY", "UNIQUE"))) {
                 names(columns);
+            } else if (column != null && (to.is("UNIQUE") || to.is("PRIMARY"))) {
+                Casts.groupable(Term.column("", column));
+                to.at++;
             } else {
                 to.at = in.next(to.at);
             }
@@ -338,7 +389,9 @@ final class Definitions {
                     ? Scope.find(scope.columns, to.token(), to.rules)
                     : null;
             if (found != null) {
-                replacements.put(to.at, new Replacement(to.at + 1, found.term().bare()));
+                replacements.put(
+                        to.at,
+                        new Replacement(to.at + 1, Casts.groupable(found.term()).bare()));
             }
         }
     }
@@ -347,6 +400,9 @@ final class Definitions {
     static String indexKeys(StatementInput to, Scope scope) throws SQLException {
         List<String> keys = to.enclosed(() -> to.list(() -> {
             Term key = to.expressions.read(scope);
+            if (to.in.is(1, "UNIQUE")) {
+                Casts.groupable(key);
+            }
             return (key.detail() instanceof Term.Stored || key.isForeign() ? key.bare() : "(" + key.sql() + ")")
                     + (to.is(",") || to.is(")") ? "" : " " + to.copyTo(to.in.find(to.at, Set.of(","))));
         }));

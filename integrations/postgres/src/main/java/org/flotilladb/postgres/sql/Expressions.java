@@ -246,7 +246,11 @@ final class Expressions {
                 && !to.in.is(to.at + 1, "(")
                 && !to.in.is(to.at + 1, ".")
                 && scope.find(List.of(to.token()), to.rules) == null) {
-            return postfixed(Term.of("@" + to.name().text(), null), scope);
+            String variable = "@" + to.name().text();
+            to.hasOwnCalls |= to.is(":", "=");
+            return to.accept(":", "=")
+                    ? Term.of("SET(" + variable + ", " + to.casts.foreign(read(scope)) + ")", null)
+                    : postfixed(Term.of(variable, null), scope);
         }
         int start = to.at;
         Term operand = read(scope, operator.equals("-") || operator.equals("+") ? SIGN : SUM);
@@ -335,7 +339,12 @@ final class Expressions {
                 && to.token().end() == to.in.at(to.at + 1).start()
                 && (to.in.at(to.at + 1).kind() == SqlToken.Kind.STRING
                         || (to.is("U", "&") && to.in.at(to.at + 2).kind() == SqlToken.Kind.STRING))) {
-            if (!to.is("U", "&")) {
+            if (to.accept("X")) {
+                String digits = string().sql();
+                return Term.of("X" + digits, null, new Term.Literal("\\x" + digits.substring(1, digits.length() - 1)));
+            } else if (to.accept("N")) {
+                return to.casts.implicit(string(), WireType.of(PgType.BPCHAR));
+            } else if (!to.is("U", "&")) {
                 throw PgException.unsupported(
                         "a string with the prefix " + to.token().text(), "write a plain string, or '\\x00ff'::bytea");
             }
@@ -380,6 +389,11 @@ final class Expressions {
                     .orElse(null);
         }
         if (term == null || (term.isForeign() && !isCall)) {
+            // In the mode PostgreSQL, H2 takes ctid for the first column.
+            if ((term == null || term.detail() == null)
+                    && NameRules.written(path.getLast()).equals("ctid")) {
+                throw PgException.unsupported("ctid", "use the primary key, or _ROWID_");
+            }
             return (term != null ? term : Term.of(TokenList.text(to.in.range(start, to.at)), null))
                     .named(NameRules.written(path.getLast()), true);
         }

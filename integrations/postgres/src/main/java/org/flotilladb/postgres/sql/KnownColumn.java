@@ -2,6 +2,7 @@ package org.flotilladb.postgres.sql;
 
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,16 @@ import org.jspecify.annotations.Nullable;
  * @param shown the name that a client sees
  * @param type null if only Flotilla has it
  */
-record KnownColumn(String stored, String shown, @Nullable WireType type, int modifier, int precision, int scale) {
+record KnownColumn(
+        String stored,
+        String shown,
+        @Nullable WireType type,
+        int modifier,
+        int precision,
+        int scale,
+        boolean isIdentity) {
+    private static final int UNLIMITED = 1_000_000_000;
+
     static List<KnownColumn> of(ResultSetMetaData shape, NameRules rules) throws SQLException {
         Set<String> names = new HashSet<>();
         for (int i = 1; i <= shape.getColumnCount(); i++) {
@@ -25,15 +35,18 @@ record KnownColumn(String stored, String shown, @Nullable WireType type, int mod
         }
         List<KnownColumn> columns = new ArrayList<>();
         for (int i = 1; i <= shape.getColumnCount(); i++) {
+            // H2 stores text as a VARCHAR without a limit.
+            boolean isText = shape.getColumnType(i) == Types.VARCHAR && shape.getPrecision(i) == UNLIMITED;
             String name = shape.getColumnLabel(i);
 
             columns.add(new KnownColumn(
                     name,
                     rules.shown(name, names),
-                    WireType.of(shape, i),
+                    isText ? WireType.TEXT : WireType.of(shape, i),
                     ResultColumn.of(shape, i, name).modifier(),
                     shape.getPrecision(i),
-                    shape.getScale(i)));
+                    shape.getScale(i),
+                    shape.isAutoIncrement(i)));
         }
         return columns;
     }

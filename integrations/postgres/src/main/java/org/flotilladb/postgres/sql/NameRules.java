@@ -5,7 +5,9 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.flotilladb.engine.SqlToken;
 
 /**
@@ -59,10 +61,16 @@ public record NameRules(Folding folding, boolean hasBrackets) {
         return isFolded && !siblings.contains(lower(stored)) ? lower(stored) : stored;
     }
 
-    /** A name in mixed case has no other case, and is returned as it is. */
-    public static String otherCase(String name) {
-        String upper = name.toUpperCase(Locale.ROOT);
-        return name.equals(upper) ? lower(name) : name.equals(lower(name)) ? upper : name;
+    /**
+     * The stored names that a client may mean, the likeliest first. It sees {@code ORDERS} as {@code orders}, unless the database folds to
+     * lower case, and a name without quotes is one in lower case to it.
+     */
+    public List<String> candidates(SqlToken name) {
+        String written = written(name);
+        boolean isFolded = folding != Folding.LOWER && written.equals(lower(written));
+        return Stream.of(stored(name), written, isFolded ? written.toUpperCase(Locale.ROOT) : written)
+                .distinct()
+                .toList();
     }
 
     public static String quoted(String name) {

@@ -87,6 +87,9 @@ final class Queries {
         return to.nested(() -> {
             Scope scope = new Scope(outer);
             String with = with(scope);
+            if (to.is("UPDATE") || to.is("DELETE") || to.is("MERGE")) {
+                throw PgException.unsupported("WITH before " + to.token().upper(), "write its query as a subquery");
+            }
             Body body = combined(intersected(scope), scope);
             if (to.in.isIn(to.at, Set.of("ORDER", "LIMIT", "OFFSET", "FETCH")) && body.isComplete()) {
                 Query enclosed = body.query().enclosed(to);
@@ -271,8 +274,7 @@ final class Queries {
 
     private Body select(Scope outer) throws SQLException {
         Scope scope = new Scope(outer);
-        String top =
-                to.is("TOP") && to.in.at(to.at + 1).kind() == SqlToken.Kind.NUMBER ? " " + to.copyTo(to.at + 2) : "";
+        String top = top(outer);
         boolean isDistinct = !to.accept("ALL") && to.accept("DISTINCT");
         int distinctKeys = isDistinct && to.accept("ON") ? to.at : -1;
         int list = distinctKeys < 0 ? to.at : to.in.next(distinctKeys);
@@ -307,6 +309,23 @@ final class Queries {
                 scope,
                 written,
                 false);
+    }
+
+    private String top(Scope scope) throws SQLException {
+        SqlToken.Kind next = to.in.at(to.at + 1).kind();
+        if (!to.is("TOP")
+                || (next != SqlToken.Kind.NUMBER && next != SqlToken.Kind.PARAMETER && !to.in.is(to.at + 1, "("))) {
+            return "";
+        }
+        to.at++;
+        String count = next == SqlToken.Kind.NUMBER
+                ? to.copyTo(to.at + 1)
+                : to.is("(")
+                        ? to.enclosed(() -> count(scope))
+                        : to.casts
+                                .implicit(to.parameters.of(to.in.at(to.at++)), WireType.of(PgType.INT8))
+                                .bare();
+        return " TOP (" + count + ")" + to.copy("PERCENT") + to.copy("WITH", "TIES");
     }
 
     /** The index of this query's FROM, or of a token that is none. */
@@ -369,10 +388,20 @@ final class Queries {
         return columns.stream().map(Scope.Column::term).toList();
     }
 
+    /** The next key if it is one token, with or without parentheses. */
+    private SqlToken loneKey() {
+        int inner = to.at;
+        while (to.in.is(inner, "(")) {
+            inner++;
+        }
+        int end = to.in.next(to.at);
+        return end == 2 * inner - to.at + 1 && to.in.isIn(end, AFTER_KEY) ? to.in.at(inner) : SqlToken.NONE;
+    }
+
     /** Returns the index of the column that the next key stands for by its position or its name, or -1. */
     private int position(List<Term> columns) throws PgException {
-        SqlToken key = to.token();
-        if (!to.in.isIn(to.at + 1, AFTER_KEY)) {
+        SqlToken key = loneKey();
+        if (key.text().isEmpty()) {
             return -1;
         } else if (key.text().matches("\\d{1,9}")) {
             int position = Integer.parseInt(key.text());
@@ -388,9 +417,9 @@ final class Queries {
     }
 
     private Term key(List<Term> columns, Scope scope, boolean prefersInput) throws SQLException {
-        boolean isInput = prefersInput && to.isName() && Scope.find(scope.columns, to.token(), to.rules) != null;
+        boolean isInput = prefersInput && loneKey().isName() && Scope.find(scope.columns, loneKey(), to.rules) != null;
         int position = isInput ? -1 : position(columns);
-        to.at += position < 0 ? 0 : 1;
+        to.at = position < 0 ? to.at : to.in.next(to.at);
         return to.casts.closed(position < 0 ? to.expressions.read(scope) : columns.get(position));
     }
 
@@ -517,7 +546,9 @@ final class Queries {
             } else if (to.accept("LIMIT", "ALL") || to.accept("LIMIT", "NULL")) {
                 fetch = "";
             } else if (to.accept("LIMIT")) {
-                fetch = " FETCH FIRST " + count(scope) + " ROWS ONLY";
+                String count = count(scope);
+                offset = to.is(",") ? " OFFSET " + count + " ROWS" : offset;
+                fetch = " FETCH FIRST " + (to.accept(",") ? count(scope) : count) + " ROWS ONLY";
             } else if (to.accept("FETCH", "FIRST") || to.accept("FETCH", "NEXT")) {
                 String count = to.is("ROW") || to.is("ROWS") ? "1" : count(scope);
                 fetch = " FETCH FIRST " + count + to.copy("PERCENT") + to.copy("ROWS") + to.copy("ROW")

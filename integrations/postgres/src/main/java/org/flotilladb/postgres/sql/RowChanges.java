@@ -42,9 +42,7 @@ final class RowChanges {
     String read() throws SQLException {
         String with = to.queries.with(outer);
         String verb = to.name().upper();
-        if (!with.isEmpty() && !verb.equals("INSERT")) {
-            throw PgException.unsupported("WITH before " + verb, "write its query as a subquery");
-        }
+
         String sql = switch (verb) {
             case "INSERT", "REPLACE" -> verb + to.copy("IGNORE") + to.copy("INTO") + insert(with);
             case "UPDATE" -> "UPDATE" + update();
@@ -95,7 +93,7 @@ final class RowChanges {
         List<Scope.Column> all = scope.relations.getFirst().columns();
         Scope.Column found = Scope.find(all, name, to.rules);
         return found == null
-                ? new KnownColumn(to.rules.stored(name), "", null, -1, 0, 0)
+                ? new KnownColumn(to.rules.stored(name), "", null, -1, 0, 0, false)
                 : columns.get(all.indexOf(found));
     }
 
@@ -192,7 +190,10 @@ final class RowChanges {
             List<KnownColumn> targets =
                     isRow ? namedColumns() : List.of(column(to.path().getLast()));
             to.expect("=");
-            if (!isRow) {
+            if (to.is("DEFAULT") && targets.getFirst().isIdentity()) {
+                throw PgException.unsupported(
+                        "to set an identity column to DEFAULT", "insert a new row, or write the value");
+            } else if (!isRow) {
                 return targets.getFirst().sql() + " = " + value(targets.getFirst(), visible);
             } else if (to.queries.isSubquery(to.at)) {
                 return list(targets) + " = ("

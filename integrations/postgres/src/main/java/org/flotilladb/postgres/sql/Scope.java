@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -118,7 +117,7 @@ final class Scope {
         return term;
     }
 
-    /** The name as the database reads it comes first, then as PostgreSQL does, and then in the other case. */
+    /** The name as the database reads it comes first, then as PostgreSQL does, and then as a client sees it. */
     static @Nullable Column find(List<Column> columns, SqlToken name, NameRules rules) throws PgException {
         String stored = rules.stored(name);
         String written = NameRules.written(name);
@@ -126,9 +125,7 @@ final class Scope {
                 column ->
                         column.stored() == null ? written.equals(column.term().name()) : stored.equals(column.stored()),
                 column -> written.equals(column.term().name()),
-                column -> NameRules.otherCase(stored)
-                        .equals(Objects.requireNonNullElse(
-                                column.stored(), column.term().name())));
+                column -> column.stored() != null && rules.candidates(name).contains(column.stored()));
         for (Predicate<Column> test : tests) {
             List<Column> found = columns.stream().filter(test).toList();
             if (found.size() > 1) {

@@ -40,7 +40,7 @@ final class StatementInput {
     final Expressions expressions = new Expressions(this);
     final Queries queries = new Queries(this);
 
-    final Map<List<String>, TableShapes.Shape> tables = new HashMap<>();
+    final Map<List<List<String>>, TableShapes.Shape> tables = new HashMap<>();
     final Map<String, String> settings = new HashMap<>();
 
     /** Whether it calls a function of Flotilla, which may have any effect. */
@@ -208,7 +208,7 @@ final class StatementInput {
     }
 
     TableShapes.Shape table(List<SqlToken> path) throws SQLException {
-        List<String> names = path.stream().map(rules::stored).toList();
+        List<List<String>> names = surroundings.tables().path(path);
         TableShapes.Shape shape = surroundings.tables().find(names);
         tables.put(names, shape);
         return shape;

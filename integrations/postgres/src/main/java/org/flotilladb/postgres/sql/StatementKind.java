@@ -2,7 +2,9 @@ package org.flotilladb.postgres.sql;
 
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.Rewrite;
 import org.flotilladb.engine.TokenList;
+import org.jspecify.annotations.Nullable;
 
 /** What the first words of a statement say about it. */
 public enum StatementKind {
@@ -19,7 +21,18 @@ public enum StatementKind {
     private static final Set<String> CHANGES = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
     private static final Set<String> DELTA_TABLES = Set.of("FINAL", "NEW", "OLD");
     private static final Set<String> OBJECTS = Set.of(
-            "TABLE", "INDEX", "VIEW", "SCHEMA", "SEQUENCE", "DOMAIN", "ROLE", "USER", "CONSTANT", "SYNONYM", "TRIGGER");
+            "TABLE",
+            "INDEX",
+            "VIEW",
+            "SCHEMA",
+            "SEQUENCE",
+            "DOMAIN",
+            "TYPE",
+            "ROLE",
+            "USER",
+            "CONSTANT",
+            "SYNONYM",
+            "TRIGGER");
 
     public static StatementKind of(TokenList tokens) {
         if (tokens.isIn(verb(tokens), QUERIES)) {
@@ -54,6 +67,17 @@ public enum StatementKind {
                 && !tokens.has("FOR", "UPDATE")
                 && !tokens.has("NEXT", "VALUE", "FOR")
                 && !tokens.has("NEXTVAL");
+    }
+
+    /** The query that counts the rows of CREATE TABLE AS, which PostgreSQL reports. Null for other statements. */
+    public static @Nullable TokenList countOfNewRows(TokenList tokens) {
+        int name = tokens.find(1, OBJECTS) + 1;
+        boolean isFilled = tokens.is(0, "CREATE")
+                && tokens.is(name - 1, "TABLE")
+                && !tokens.is(name, "IF")
+                && tokens.is(tokens.find(1, Set.of("AS")), "AS")
+                && !tokens.has("NO", "DATA");
+        return isFilled ? Rewrite.of("SELECT count(*) FROM", tokens.range(name, tokens.nameEnd(name))) : null;
     }
 
     /** The words with which PostgreSQL reports the end of the statement, without the count. */

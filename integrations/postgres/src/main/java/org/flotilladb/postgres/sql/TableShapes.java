@@ -14,11 +14,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.flotilladb.engine.SqlToken;
 import org.h2.api.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tables that a session names, with their columns. {@code "orders"} also finds {@code ORDERS}, and the reverse, unless a
+ * Finds the tables that a session names, with their columns. {@code "orders"} also finds {@code ORDERS}, unless a
  * table has exactly that name. Used by the thread of its connection.
  */
 public final class TableShapes {
@@ -32,7 +34,7 @@ public final class TableShapes {
 
     final Connection connection;
     final NameRules rules;
-    private final Map<List<String>, Shape> kept = new HashMap<>();
+    private final Map<List<List<String>>, Shape> kept = new HashMap<>();
 
     /** Whether the session has ever defined one. */
     boolean hasTemporaryTables;
@@ -47,8 +49,12 @@ public final class TableShapes {
         kept.clear();
     }
 
-    /** @param path the stored names of the table and its qualifiers */
-    Shape find(List<String> path) throws SQLException {
+    List<List<String>> path(List<SqlToken> names) {
+        return names.stream().map(rules::candidates).toList();
+    }
+
+    /** @param path the candidates for the name of the table, after those for its qualifiers */
+    Shape find(List<List<String>> path) throws SQLException {
         Shape shape = kept.get(path);
         if (shape == null) {
             shape = search(path);
@@ -62,7 +68,7 @@ public final class TableShapes {
 
     /** Returns null if there is no such table. */
     @Nullable
-    Shape findIfExists(List<String> path) throws SQLException {
+    Shape findIfExists(List<List<String>> path) throws SQLException {
         try {
             return find(path);
         } catch (SQLException e) {
@@ -73,26 +79,25 @@ public final class TableShapes {
         }
     }
 
-    private Shape search(List<String> path) throws SQLException {
+    private Shape search(List<List<String>> path) throws SQLException {
         // In H2, a table of the present schema would hide a temporary one that was created in another.
         for (List<String> temporary : path.size() == 1 ? temporaryTables() : List.<List<String>>of()) {
-            if (temporary.getLast().equals(path.getFirst())
-                    || temporary.getLast().equals(NameRules.otherCase(path.getFirst()))) {
+            if (path.getFirst().contains(temporary.getLast())) {
                 return read(temporary);
             }
         }
         SQLException first = null;
-        Set<List<String>> tried = new HashSet<>();
-        for (int variant = 0; variant < 4; variant++) {
-            List<String> names = new ArrayList<>();
-            for (String name : path) {
-                boolean changes = (variant & (names.size() == path.size() - 1 ? 1 : 2)) != 0;
-                names.add(changes ? NameRules.otherCase(name) : name);
-            }
+        List<List<String>> variants = List.of(List.of());
+        for (List<String> candidates : path.subList(Math.max(0, path.size() - 3), path.size())) {
+            variants = variants.stream()
+                    .flatMap(before -> candidates.stream()
+                            .map(name -> Stream.concat(before.stream(), Stream.of(name))
+                                    .toList()))
+                    .toList();
+        }
+        for (List<String> names : variants) {
             try {
-                if (tried.add(names)) {
-                    return read(names);
-                }
+                return read(names);
             } catch (SQLException e) {
                 if (!isMissing(e)) {
                     throw e;
@@ -177,6 +182,18 @@ public final class TableShapes {
                 drop.execute("DROP TABLE IF EXISTS " + sql(names) + " CASCADE");
             }
         }
+    }
+
+    /** Runs a query of INFORMATION_SCHEMA. */
+    List<String> firstColumn(String sql) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (Statement query = connection.createStatement();
+                ResultSet rows = query.executeQuery(sql)) {
+            while (rows.next()) {
+                values.add(Objects.requireNonNullElse(rows.getString(1), ""));
+            }
+        }
+        return values;
     }
 
     /** The stored names. */

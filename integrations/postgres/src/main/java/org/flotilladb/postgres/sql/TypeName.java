@@ -92,6 +92,6 @@ record TypeName(@Nullable WireType type, List<Integer> sizes, String fields, Str
     KnownColumn column(String stored, String shown) {
         int first = sizes.isEmpty() ? 6 : sizes.getFirst();
         return new KnownColumn(
-                stored, shown, type != null ? type : WireType.known(SqlToken.code(written)), -1, first, first);
+                stored, shown, type != null ? type : WireType.known(SqlToken.code(written)), -1, first, first, false);
     }
 }

@@ -30,7 +30,7 @@ public final class TypedSql {
     private final @Nullable List<ResultColumn> columns;
 
     /** What the translation has read. */
-    private final Map<List<String>, TableShapes.Shape> tables;
+    private final Map<List<List<String>>, TableShapes.Shape> tables;
 
     private final Map<String, String> settings;
     private final ZoneId zone;
@@ -145,7 +145,7 @@ public final class TypedSql {
 
     /** Whether its tables still have the same columns. */
     public boolean fitsTables(TableShapes now) throws SQLException {
-        for (Map.Entry<List<String>, TableShapes.Shape> table : tables.entrySet()) {
+        for (Map.Entry<List<List<String>>, TableShapes.Shape> table : tables.entrySet()) {
             if (!table.getValue().equals(now.find(table.getKey()))) {
                 return false;
             }
