@@ -5,9 +5,13 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 import org.h2.engine.Constants;
+import org.h2.message.DbException;
 
 /** Functions of texts. PostgreSQL counts characters, where H2 counts the chars of UTF-16. Stateless. */
 final class PgStrings {
+    /** Of one search. They take a few seconds. */
+    static final long MAX_STEPS = 1L << 30;
+
     private PgStrings() {}
 
     static int length(String text) {
@@ -92,14 +96,17 @@ final class PgStrings {
         }
     }
 
-    /** Returns to the last % only, so its time is at most the product of the lengths. */
+    /** Returns to the last % only, so its steps are at most the product of the lengths. Nothing could cancel it, so they have a limit. */
     static boolean isLike(String text, String pattern, String escape) {
         int escapeChar = escape.isEmpty() ? -1 : escape.codePointAt(0);
         int at = 0;
         int next = 0;
         int retryAt = 0;
         int retryNext = -1;
-        while (at < text.length() || next < pattern.length()) {
+        for (long steps = 0; at < text.length() || next < pattern.length(); steps++) {
+            if (steps > MAX_STEPS) {
+                throw DbException.fromUser("54001", "A pattern of LIKE takes too many steps: shorten it");
+            }
             int wanted = next < pattern.length() ? pattern.codePointAt(next) : -2;
             boolean isEscaped = wanted == escapeChar;
             if (isEscaped) {

@@ -195,7 +195,7 @@ final class PosixRegex {
 
         CountedText(String text) {
             this.text = text;
-            steps = 1_000_000 + Math.min(1L << 30, (long) text.length() * text.length());
+            steps = 1_000_000 + Math.min(PgStrings.MAX_STEPS, (long) text.length() * text.length());
         }
 
         @Override

@@ -129,7 +129,7 @@ public final class CatalogQuery {
         return takesOids() || (tables.equals(Set.of("pg_type")) && views.isEmpty() && !looksUp);
     }
 
-    /** Whether the client must be told that the only parameter is an array of OIDs. */
+    /** Whether the description of the only parameter must be an array of OIDs. */
     public boolean takesOids() {
         return CatalogRewriter.isTypeTree(in);
     }

@@ -13,7 +13,7 @@ interface StatementPlan {
     @Nullable
     TypedSql sql();
 
-    /** The types that the client is told. */
+    /** The types in the message ParameterDescription. */
     default List<Integer> parameterOids() {
         TypedSql sql = sql();
         return sql == null ? List.of() : sql.parameterOids();

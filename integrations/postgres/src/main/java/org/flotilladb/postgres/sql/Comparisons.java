@@ -76,12 +76,19 @@ final class Comparisons {
             return keysOfRows(terms, first.fields().size());
         }
         WireType type = isOperator ? operandType(terms) : Casts.commonType(terms);
+        boolean hasForeign = terms.stream().anyMatch(Term::isForeign);
         List<String> keys = new ArrayList<>();
-        for (Term term : terms) {
-            keys.add(
-                    type == null
-                            ? withoutCommonType(term, terms)
-                            : key(to.casts.convert(term, type, Meanings.Occasion.IMPLICIT, true)));
+        // Without a common type PostgreSQL rejects the comparison, but a driver may have declared a parameter as a
+        // string.
+        for (Term term : type != null || hasForeign ? terms : to.casts.unified(terms)) {
+            if (hasForeign) {
+                keys.add(
+                        term.detail() instanceof Term.Parameter && !term.has(PgType.INTERVAL)
+                                ? term.bare()
+                                : to.casts.foreign(term));
+            } else {
+                keys.add(key(type == null ? term : to.casts.convert(term, type, Meanings.Occasion.IMPLICIT, true)));
+            }
         }
         // H2 cannot find a type for parameters alone.
         if (type != null && terms.stream().allMatch(term -> term.detail() instanceof Term.Parameter)) {
@@ -101,16 +108,6 @@ final class Comparisons {
         boolean isMixed = WireType.of(PgType.FLOAT4).equals(type)
                 && terms.stream().anyMatch(term -> !term.isOpen() && !term.has(PgType.FLOAT4));
         return isMixed ? WireType.of(PgType.FLOAT8) : type;
-    }
-
-    /** PostgreSQL rejects such a comparison, or has a cast that is missing here. */
-    private String withoutCommonType(Term term, List<Term> all) throws SQLException {
-        if (all.stream().anyMatch(Term::isForeign)) {
-            return term.detail() instanceof Term.Parameter && !term.has(PgType.INTERVAL)
-                    ? term.bare()
-                    : to.casts.foreign(term);
-        }
-        return key(to.casts.unified(all).get(all.indexOf(term)));
     }
 
     private List<String> keysOfRows(List<Term> rows, int size) throws SQLException {

@@ -26,7 +26,7 @@ import org.h2.api.Interval;
 import org.h2.value.ValueInterval;
 import org.jspecify.annotations.Nullable;
 
-/** A column of a result, as a client is told. */
+/** A column in the message RowDescription. */
 public record ResultColumn(String name, WireType type, int modifier) {
     public static ResultColumn text(String name) {
         return new ResultColumn(name, WireType.TEXT, -1);
