@@ -471,7 +471,12 @@ class ChangesTest {
             run("GRANT SELECT ON prices TO clerk");
             assertEquals(List.of("RESET PRICES"), heard.next());
             run("ALTER USER clerk ADMIN TRUE");
-            assertEquals(List.of("RESET PRICES", "RESET NAMES"), heard.next());
+            List<String> batch = heard.next();
+            // A listener that has not yet passed the two earlier statements may repeat their RESETs first.
+            while (batch.stream().allMatch("RESET PRICES"::equals)) {
+                batch = heard.next();
+            }
+            assertEquals(List.of("RESET PRICES", "RESET NAMES"), batch);
         }
     }
 
