@@ -151,8 +151,11 @@ final class RequestDispatcher {
             if (peer.serving()) {
                 peer.load().requested(request);
             }
-            peer.handle(
-                    new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
+            Consumer<RegionResponse> respond = response -> {
+                peer.load().answered(response);
+                loop.respond(() -> answer.accept(response));
+            };
+            peer.handle(new PendingCommand(request, respond, arrivedNs));
             regions.executed(peer);
             rounds.finishCommand(request);
             if (!rounds.isNeeded()) {

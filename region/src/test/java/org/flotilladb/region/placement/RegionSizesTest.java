@@ -1,5 +1,7 @@
 package org.flotilladb.region.placement;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.flotilladb.region.store.common.StoreRole.APPLICATION;
 import static org.flotilladb.region.store.common.StoreRole.SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -109,6 +111,39 @@ class RegionSizesTest {
                 List.of(ByteString.EMPTY, ByteString.copyFrom(RoleCluster.key(7)), wasAutomatic),
                 cluster.regions().stream().map(Region::getStart).toList());
         assertTrue(cluster.nodes.stream().allMatch(node -> node.peers().size() == 3));
+    }
+
+    /** Descending scans pass through the loop, and ascending ones do not. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void scannedRegionsMergeOnceTheyHaveNoRows(boolean descends) {
+        open(UnaryOperator.identity(), SERVER, SERVER, SERVER, SERVER);
+        load();
+        cluster.await("splits", () -> cluster.regions().size() > 6);
+        set(PlacementSettings.newBuilder().setMergeAfterMs(3_600_000).setSpreadRegionBytes(LARGE_BYTES));
+        scanFor(10_000, descends);
+        int regions = cluster.regions().size();
+        set(PlacementSettings.newBuilder().setMergeAfterMs(5000));
+        scanFor(10_000, descends);
+        assertEquals(regions, cluster.regions().size(), "the scans find rows");
+
+        Transaction delete = cluster.client.begin(false);
+        IntStream.range(0, LOADED_KB).forEach(row -> delete.delete(RoleCluster.key(row)));
+        cluster.done(delete.commit());
+        cluster.await("one Region", () -> {
+            scanFor(1000, descends);
+            return cluster.regions().size() == 1;
+        });
+    }
+
+    /** Reads the first row of each Region 25 times a second. */
+    private void scanFor(long ms, boolean descends) {
+        for (long endMs = cluster.nowMs() + ms; cluster.nowMs() < endMs; cluster.run(30)) {
+            for (Region region : cluster.regions()) {
+                byte[] end = region.getEnd().isEmpty() ? new byte[] {'z'} : region.getEnd().toByteArray();
+                var _ = cluster.client.begin(false).scan(region.getStart().toByteArray(), end, descends, 1, 1000);
+            }
+        }
     }
 
     /** A snapshot takes seconds, and a slow peer of a small Region may lack 20 entries. */

@@ -33,8 +33,8 @@ public final class RegionHeartbeatSender {
     private static final long IDLE_INTERVAL_NS = 60_000_000_000L;
     /** A change of size or load by more than one eighth is reported. */
     private static final int PART = 8;
-    /** Changes of the load below this number of reads and writes per second are not reported. */
-    private static final long SMALL_LOAD = 100;
+    /** The most reads and writes per second of an idle Region. Changes of the load up to this number are not reported. */
+    private static final long SMALL_LOAD = 9;
 
     /** The PD members. */
     public interface Audience {

@@ -79,7 +79,11 @@ final class ReadMoment implements AutoCloseable {
     /** Returns {@link Read#NOT_SERVED} if the row is damaged. */
     Read get(ReadState state, byte[] key, long readTs, long[] bypass) {
         try {
-            return Objects.requireNonNull(rows).get(key, state.keys(), readTs, bypass);
+            Read read = Objects.requireNonNull(rows).get(key, state.keys(), readTs, bypass);
+            if (read.value() != null) {
+                state.peer().load().foundRow();
+            }
+            return read;
         } catch (StorageException e) {
             store.report(state, e);
             return Read.NOT_SERVED;
@@ -99,6 +103,9 @@ final class ReadMoment implements AutoCloseable {
         } catch (StorageException e) {
             store.report(state, e);
             return Page.NOT_SERVED;
+        }
+        if (!page.rows().isEmpty()) {
+            state.peer().load().foundRow();
         }
         boolean continues = page.resumeKey() == null && (reverse ? part.startsAfter(span) : part.endsBefore(span));
         return continues ? new Page(page.rows(), reverse ? part.start() : part.end(), null) : page;

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.proto.RegionResponse;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,7 @@ import org.flotilladb.proto.RegionRequest;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except
- * {@link #readLocally}, which readers call on their own threads.
+ * {@link #readLocally} and {@link #foundRow}, which readers call on their own threads.
  *
  * <p>The size is the result of the last measurement plus the writes applied since. Before the first measurement it is
  * an estimate.
@@ -66,6 +67,10 @@ public final class RegionLoad {
     private final Rate reads = new Rate();
     private final Rate writes = new Rate();
     private final Rate requests = new Rate();
+    /** Whether a read has found a row since the last {@link #roll}. */
+    private volatile boolean hasFoundRow;
+
+    private long foundRowNs;
     private long readRequests;
     private long writeRequests;
     private long rolledNs;
@@ -94,6 +99,7 @@ public final class RegionLoad {
 
     public RegionLoad(long nowNs) {
         rolledNs = nowNs;
+        foundRowNs = nowNs;
         dividesAfterNs = nowNs;
     }
 
@@ -213,6 +219,23 @@ public final class RegionLoad {
         localReads.increment();
     }
 
+    /** Records that a read has found a row. Any thread. */
+    public void foundRow() {
+        if (!hasFoundRow) {
+            hasFoundRow = true;
+        }
+    }
+
+    /** Records whether the response to a request has rows. */
+    public void answered(RegionResponse response) {
+        if (response.getGet().getFound()
+                || response.getBatchGet().getRowsCount() > 0
+                || response.getScan().getRowsCount() > 0
+                || !response.getScan().getPackedRows().isEmpty()) {
+            foundRow();
+        }
+    }
+
     /** Counts a request. */
     public void requested(RegionRequest request) {
         switch (request.getCommandCase()) {
@@ -265,6 +288,10 @@ public final class RegionLoad {
         long elapsedNs = nowNs - rolledNs;
         if (elapsedNs > 0) {
             rolledNs = nowNs;
+            if (hasFoundRow) {
+                hasFoundRow = false;
+                foundRowNs = nowNs;
+            }
             reads.roll(readRequests + localReads.sum(), elapsedNs);
             writes.roll(writeRequests, elapsedNs);
             requests.roll(readRequests + writeRequests, elapsedNs);
@@ -296,7 +323,15 @@ public final class RegionLoad {
 
     /** Reads and writes per second, including local reads. */
     public long perSecond() {
-        return reads.perSecond() + writes.perSecond();
+        return readsPerSecond() + writes.perSecond();
+    }
+
+    /**
+     * Reads are no load while none of them finds a row. Each poll of a queue passes the empty Regions before its first row, and
+     * would keep them from being merged.
+     */
+    private long readsPerSecond() {
+        return rolledNs - foundRowNs > SETTLES_NS ? 0 : reads.perSecond();
     }
 
     /** The keys of recent requests, ascending. There are few after few requests. */
@@ -315,7 +350,7 @@ public final class RegionLoad {
     public void report(RegionHeartbeat.Builder report) {
         report.setSizeBytes(size.bytes)
                 .setKeys(size.keys)
-                .setReadsPerSecond(reads.perSecond())
+                .setReadsPerSecond(readsPerSecond())
                 .setWritesPerSecond(writes.perSecond());
     }
 }
