@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: "An fsync at {{ $labels.instance }} takes {{ $value | humanizeDuration }}, and delays commits."
           docs: "#a-disk-is-full-or-slow"
+      - alert: FlotillaNodeDelaysCommits
+        expr: flotilla_leases_suspended > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The node {{ $labels.instance }} has delayed commits and reads at the leader: check its disk, garbage collections and network."
+          docs: "#reads-are-not-local"
       - alert: FlotillaLocksTimeOut
         expr: increase(flotilla_lock_timeouts_total[5m]) > 10 or min_over_time(flotilla_transactions_waiting[5m]) > 10
         labels: {severity: warning}

@@ -44,6 +44,7 @@ public final class Config {
     final boolean holdUntilDurable;
     final int hibernateAfterTicks;
     final LongPredicate hibernateWithout;
+    final LongPredicate withholdLeaseFrom;
     /** Null if terms always rise by one. */
     final BooleanSupplier randomTerms;
 
@@ -83,6 +84,7 @@ public final class Config {
         holdUntilDurable = b.holdUntilDurable;
         hibernateAfterTicks = b.hibernateAfterTicks;
         hibernateWithout = b.hibernateWithout;
+        withholdLeaseFrom = b.withholdLeaseFrom;
         randomTerms = b.randomTerms;
     }
 
@@ -132,6 +134,7 @@ public final class Config {
         private boolean holdUntilDurable = true;
         private int hibernateAfterTicks;
         private LongPredicate hibernateWithout = peer -> false;
+        private LongPredicate withholdLeaseFrom = peer -> false;
         private BooleanSupplier randomTerms;
 
         private Builder(long id, Storage storage) {
@@ -376,6 +379,15 @@ public final class Config {
          */
         public Builder hibernateWithout(LongPredicate value) {
             hibernateWithout = Objects.requireNonNull(value, "hibernateWithout");
+            return this;
+        }
+
+        /**
+         * Peers whose requests for a replica lease the leader ignores at present; none by default. A lease that was granted
+         * stays valid until it expires, so the answer may change at any time.
+         */
+        public Builder withholdLeaseFrom(LongPredicate value) {
+            withholdLeaseFrom = Objects.requireNonNull(value, "withholdLeaseFrom");
             return this;
         }
 

@@ -192,7 +192,8 @@ final class FollowerLeaseGrantor {
                 && !node.leaderTransfer.preventsLeases()
                 && !node.leaderState.isMembershipChangePending()
                 && to.state() == ReplicationProgress.State.REPLICATE
-                && to.match() >= previousMajorityIndex;
+                && to.match() >= previousMajorityIndex
+                && !node.config.withholdLeaseFrom.test(to.id());
     }
 
     /** Handles the lease message in a heartbeat response. */

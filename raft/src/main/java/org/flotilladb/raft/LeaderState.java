@@ -500,6 +500,9 @@ final class LeaderState {
         long held = node.tracker
                 .quorumVoters()
                 .reachedByMajority(voter -> node.tracker.peer(voter).match());
+        for (ReplicationProgress each : node.tracker.peers()) {
+            each.quorumHas(held, node.nowNs);
+        }
         long index = node.leaseGrantor.limitCommit(held);
         measureLeaseHolderWait(index < held && held > node.log.committed());
         if (index <= node.log.committed() || node.log.term(index) != node.term) {

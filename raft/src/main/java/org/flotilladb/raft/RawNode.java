@@ -1,5 +1,6 @@
 package org.flotilladb.raft;
 
+import java.util.function.LongConsumer;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.raft.quorum.IdSet;
@@ -219,6 +220,23 @@ public final class RawNode {
     /** Whether this leader has granted a replica lease that may still be valid. */
     public boolean hasLeaseHolders() {
         return node.leaseGrantor.hasHolders();
+    }
+
+    /** Whether this leader has granted a replica lease to a peer. May be true a little longer than the lease lasts. */
+    public boolean isLeaseHolder(long peer) {
+        return node.leaseGrantor.isHolder(peer);
+    }
+
+    /**
+     * On a leader, passes each other peer that lacks an entry which a quorum had before this time. With a replica lease, such
+     * a peer has delayed the commit since then.
+     */
+    public void forEachPeerBehindSince(long timeNs, LongConsumer action) {
+        for (ReplicationProgress each : node.tracker.peers()) {
+            if (each.id() != node.id && each.isBehindSince(timeNs)) {
+                action.accept(each.id());
+            }
+        }
     }
 
     /**

@@ -1,5 +1,7 @@
 package org.flotilladb.raft;
 
+import java.util.HashSet;
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -68,6 +70,27 @@ class ReplicaLeaseTest {
         group.settle();
         assertEquals(1, heartbeats[0]);
         assertFalse(holds(group, 3));
+    }
+
+    @Test
+    void withheldLeaseDelaysCommitsUntilItExpires() throws Exception {
+        Set<Long> withheld = new HashSet<>();
+        RaftTestGroup group = ledByPeer1(ConfState.ofVoters(1L, 2L, 3L), 3, builder -> builder.withholdLeaseFrom(withheld::contains));
+        group.node(3).wantReplicaLease(true);
+        group.ticks(4);
+        withheld.add(3L);
+        group.filter(message -> message.to() != 3 || message.type() != MessageType.APP);
+        group.node(1).propose(new byte[1]);
+        group.ticks(2);
+        assertTrue(holds(group, 3));
+        assertTrue(group.node(1).commitIndex() < group.node(1).lastIndex());
+
+        group.filter(message -> true);
+        group.ticks(12);
+        assertFalse(holds(group, 3));
+        withheld.clear();
+        group.ticks(4);
+        assertTrue(holds(group, 3));
     }
 
     @Test

@@ -55,6 +55,10 @@ public final class NodeReports {
             return status != null || kind == MessageTransport.Failure.Kind.LOGIN_UNAVAILABLE;
         }
 
+        boolean hasSuspendedLeases() {
+            return status != null && status.getCountersOrDefault("leases_suspended", 0) > 0;
+        }
+
         boolean refuses() {
             return kind == MessageTransport.Failure.Kind.NOT_AUTHENTICATED
                     || kind == MessageTransport.Failure.Kind.REFUSED;
@@ -163,6 +167,11 @@ public final class NodeReports {
                 problem == null ? "" : problem,
                 List.copyOf(new TreeSet<>(reports.keySet())),
                 missing,
+                reports.entrySet().stream()
+                        .filter(node -> node.getValue().hasSuspendedLeases())
+                        .map(Map.Entry::getKey)
+                        .sorted()
+                        .toList(),
                 answers().stream()
                         .mapToInt(NodeStatusResponse::getFailingBackups)
                         .max()

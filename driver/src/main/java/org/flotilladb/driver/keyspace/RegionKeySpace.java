@@ -341,7 +341,7 @@ public final class RegionKeySpace implements KeySpace {
         status().stream()
                 .filter(line -> line.name().equals("stopped"))
                 .forEach(line -> missing.put(line.node(), line.value()));
-        return new ClusterHealth("", client.placement().nodes(), missing, failingBackups.getAsInt(), "");
+        return new ClusterHealth("", client.placement().nodes(), missing, List.of(), failingBackups.getAsInt(), "");
     }
 
     @Override

@@ -109,7 +109,7 @@ final class MonitorConnection implements AutoCloseable {
     Map<String, Object> health() {
         HealthCheck check = health;
         if (check == null) {
-            return Map.of("problem", "", "nodes", List.of(), "missing", Map.of());
+            return Map.of("problem", "", "nodes", List.of(), "missing", Map.of(), "slow", List.of());
         }
         ClusterHealth found = check.check();
         return Map.of(
@@ -119,6 +119,8 @@ final class MonitorConnection implements AutoCloseable {
                 found.nodes(),
                 "missing",
                 found.missing(),
+                "slow",
+                found.slow(),
                 "onlyCopy",
                 found.onlyCopy());
     }

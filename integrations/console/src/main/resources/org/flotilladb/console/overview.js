@@ -16,6 +16,7 @@ const OF_DATABASE = ['sessions', 'idleHolders', 'jobs', 'schedules', 'subscripti
 function state({ address, store }) {
   if (health.isUnknown) return badge('Unknown');
   if (address in health.missing || store?.ALIVE === false) return [badge('No answer', 'bad'), ' ', element('span.note', health.missing[address])];
+  if (health.slow?.includes(address)) return badge('Slow', 'warn');
   return !store || store.STATE === 'UP' ? badge('Up', 'good') : badge(store.STATE, 'warn');
 }
 

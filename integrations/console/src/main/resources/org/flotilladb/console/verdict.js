@@ -18,6 +18,10 @@ function* nodeFindings(health, { stores = [], replication = [], history = [] }) 
     yield warning(`The node ${node} does not answer, but the database still serves.`,
       'Start the node again before another one fails. If its disk is lost, start it with an empty directory and --replace-lost (REPLACE_LOST=TRUE in a URL).');
   }
+  for (const node of (health.slow ?? []).filter(each => !missing.has(each))) {
+    yield warning(`The node ${node} has delayed commits, so it reads at the leader.`,
+      'Check its disk, its garbage collections and its network. It reads its own replica again once it keeps up.');
+  }
   if (health.onlyCopy) yield warning('The data are not replicated.', health.onlyCopy);
   for (const store of stores.filter(each => each.ALIVE && each.AVAILABLE_BYTES < each.CAPACITY_BYTES * LOW_DISK_SHARE)) {
     yield warning(`The disk of ${store.ADDRESS} has only ${bytes(store.AVAILABLE_BYTES)} left.`, 'Free space on it, or add a node. A full disk rejects writes.');

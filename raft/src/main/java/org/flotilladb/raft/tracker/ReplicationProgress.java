@@ -38,6 +38,11 @@ public final class ReplicationProgress {
     /** The newest ReadIndex round to which the peer responded. */
     private long answeredRound;
 
+    /** An entry that a quorum has had since {@link #awaitedSinceNs}. It stays the same until the peer has it. */
+    private long awaitedIndex;
+
+    private long awaitedSinceNs;
+
     public ReplicationProgress(
             long id, boolean learner, long match, long next, boolean recentActive, InflightWindow inflights) {
         this.id = id;
@@ -62,6 +67,8 @@ public final class ReplicationProgress {
         other.largeProbeSent = largeProbeSent;
         other.promisedSentNs = promisedSentNs;
         other.answeredRound = answeredRound;
+        other.awaitedIndex = awaitedIndex;
+        other.awaitedSinceNs = awaitedSinceNs;
         return other;
     }
 
@@ -117,6 +124,19 @@ public final class ReplicationProgress {
         } else {
             throw new IllegalStateException("append sent to " + this);
         }
+    }
+
+    /** Records that a quorum has all entries up to an index. */
+    public void quorumHas(long index, long nowNs) {
+        if (match >= awaitedIndex) {
+            awaitedIndex = index;
+            awaitedSinceNs = nowNs;
+        }
+    }
+
+    /** Whether the peer lacks an entry that a quorum had before this time. */
+    public boolean isBehindSince(long timeNs) {
+        return match < awaitedIndex && awaitedSinceNs - timeNs < 0;
     }
 
     /** Records the commit index in a message that was sent. */

@@ -100,6 +100,8 @@ final class SimPeer {
                 .preVote(sim.preVote)
                 .asyncStorageWrites(sim.async)
                 .hibernateAfterTicks(sim.hibernateAfterTicks)
+                // Changes with the time, and draws no number, so that the other choices of a seed stay the same.
+                .withholdLeaseFrom(peer -> id % 2 == 0 && (sim.now / 700_000_000L + peer) % 4 == 0)
                 .confChangeValidation(!sim.has(SeededBug.MEMBERSHIP_CHANGES_OVERLAP))
                 .eagerCommit(sim.eagerCommit)
                 .commitStep(sim.eagerCommit ? 1 : (int) id)

@@ -168,6 +168,7 @@ public final class RaftGroup {
                 .asyncStorageWrites(true)
                 .hibernateAfterTicks(settings.rest().afterTicks())
                 .hibernateWithout(machine::outOfReach)
+                .withholdLeaseFrom(machine::withholdsLease)
                 .randomTerms(machine::allowsRandomTerms)
                 .seed(seed)
                 .build();

@@ -56,6 +56,11 @@ public interface StateMachine {
         return false;
     }
 
+    /** Whether a peer gets no replica lease at present, because it would delay commits. */
+    default boolean withholdsLease(long peerId) {
+        return false;
+    }
+
     /** Whether terms rise by a random step, so that a disk that was set back uses none of them again. */
     default boolean allowsRandomTerms() {
         return false;

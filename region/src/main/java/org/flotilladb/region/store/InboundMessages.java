@@ -81,6 +81,9 @@ final class InboundMessages {
         if (cluster.isOther(batch.getFromStore())) {
             regions.hibernation().heard(batch.getFromStore(), batch.getLife());
             regions.disk().heard(batch.getFromStore(), batch.getDiskFull());
+            if (batch.getLeasesSuspended()) {
+                regions.slowStores().suspendedByOther();
+            }
             cluster.updateAddress(batch.getFromStore(), senderAddress);
         }
         batch.getMessagesList().forEach(this::step);

@@ -175,7 +175,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         LockAuthority lockAuthority =
                 new LockAuthority(cluster::askLeader, leases, loop::submit, settings.failPoints());
         regions = new ReplicaRegistry(
-                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round, this::watch);
+                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round, syncTimes::meanNs, this::watch);
         groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);
@@ -332,6 +332,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     private void describe(String address, RaftBatch.Builder batch, long life) {
         counters.count(StoreCounter.MESSAGES_SENT);
+        batch.setLeasesSuspended(regions.slowStores().isSuspended(address));
         setBacks.describe(
                 address, batch.setLife(life).setDiskFull(regions.disk().isFull()));
     }

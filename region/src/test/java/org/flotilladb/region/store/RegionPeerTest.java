@@ -372,6 +372,11 @@ class RegionPeerTest {
         public void awaitsLease(long regionId) {}
 
         @Override
+        public boolean withholdsLeases(long storeId) {
+            return false;
+        }
+
+        @Override
         public void executed(long regionId) {}
 
         @Override

@@ -61,6 +61,7 @@ public final class ProcessStatus {
                 .putCounters("lock_waits", counters.get(StoreCounter.LOCK_WAITS))
                 .putCounters("deadlocks", counters.get(StoreCounter.DEADLOCKS))
                 .putCounters("replication_lag_entries", counters.get(StoreCounter.LAG_ENTRIES))
+                .putCounters("leases_suspended", counters.get(StoreCounter.LEASES_SUSPENDED))
                 .setVersion(DriverVersion.VERSION)
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();

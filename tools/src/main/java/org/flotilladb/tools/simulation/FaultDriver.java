@@ -138,6 +138,20 @@ final class FaultDriver {
                     node.pause((50 + random.nextInt(3000)) * MS);
                 }
             }
+            case REPEATED_PAUSES -> {
+                count("repeated pauses");
+                SimServer server = server();
+                long pauseMs = 100 + random.nextInt(500);
+                for (int i = 3 + random.nextInt(4); i > 0; i--) {
+                    later(i * pauseMs * 5 / 2, () -> server.node().pause(pauseMs * MS));
+                }
+            }
+            case SLOW_DISK -> {
+                count("slow disk");
+                SimServer server = server();
+                server.slowSyncs((30 + random.nextInt(270)) * MS);
+                world.time().schedule((1000 + random.nextInt(4000)) * MS, () -> server.slowSyncs(0));
+            }
             case SUSPEND -> {
                 SimServer leader = random.nextInt(4) == 0 ? null : leaderOf(random.nextInt(4) == 0 ? 0 : -1);
                 SimNode node =

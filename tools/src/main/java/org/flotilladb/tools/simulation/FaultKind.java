@@ -42,5 +42,9 @@ public enum FaultKind {
     /** Rows of a replica are damaged if the other replicas are sufficient. Reading such a row fails. */
     BIT_ROT,
     /** A client crashes between two of its messages, and a new one starts. */
-    CLIENT_DEATH
+    CLIENT_DEATH,
+    /** Each fsync of a node takes up to 0.3 s longer for some seconds. */
+    SLOW_DISK,
+    /** A node is paused again and again, each time for about as long as a lease. */
+    REPEATED_PAUSES
 }

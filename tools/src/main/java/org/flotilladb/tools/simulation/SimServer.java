@@ -47,6 +47,7 @@ final class SimServer {
             Map.entry(StoreCounter.NEWEST_READS_AT_LEADERS, "newest versions read at a leader"),
             Map.entry(StoreCounter.NEWEST_READS_AT_REPLICAS, "newest versions read under a replica lease"),
             Map.entry(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS, "newest versions read in several Regions"),
+            Map.entry(StoreCounter.LEASE_SUSPENSIONS, "replica leases suspended"),
             Map.entry(StoreCounter.CLOSED_READS, "closed timestamp read at a replica"),
             Map.entry(StoreCounter.AUTOMATIC_SPLITS, "Region split automatically"),
             Map.entry(StoreCounter.MERGES_PREPARED, "merge prepared"),
@@ -79,6 +80,7 @@ final class SimServer {
     private int incarnations;
 
     private long usableBytes = Long.MAX_VALUE;
+    private long syncDelayNs;
     private long identity;
     /** What the report already has of the counters of this incarnation. */
     private final Map<StoreCounter, Long> counted = new EnumMap<>(StoreCounter.class);
@@ -93,7 +95,7 @@ final class SimServer {
             SimulationSettings simulation,
             RandomSource random) {
         Supplier<KvStore> memory = simulation.memory();
-        this.commits = simulation.isScripted() ? (scheduler, draws) -> CommitSettings.IN_LOOP : SimSyncThreads::draw;
+        this.commits = simulation.isScripted() ? (scheduler, draws) -> CommitSettings.IN_LOOP : (scheduler, draws) -> SimSyncThreads.draw(scheduler, draws, this::syncDelayNs);
         this.initialMember = initialMember;
         this.world = world;
         this.id = id;
@@ -149,6 +151,15 @@ final class SimServer {
     /** Sets whether the disks are full. Then they have either half of the reserve or no free space. */
     void full(boolean now, boolean nothingLeft) {
         usableBytes = !now ? Long.MAX_VALUE : nothingLeft ? 0 : RESERVE_BYTES / 2;
+    }
+
+    /** Sets the time that each fsync takes longer, if the Store runs it on another thread. */
+    void slowSyncs(long delayNs) {
+        syncDelayNs = delayNs;
+    }
+
+    long syncDelayNs() {
+        return syncDelayNs;
     }
 
     /** Selects how the next incarnations run their fsync. */

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import java.util.function.LongSupplier;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.store.common.CommitSettings;
@@ -15,26 +16,29 @@ final class SimSyncThreads implements Scheduler {
 
     private final Scheduler node;
     private final RandomSource random;
+    private final LongSupplier delayNs;
 
-    private SimSyncThreads(Scheduler node, RandomSource random) {
+    /** @param delayNs the time that each fsync takes longer at present */
+    SimSyncThreads(Scheduler node, RandomSource random, LongSupplier delayNs) {
+        this.delayNs = delayNs;
         this.node = node;
         this.random = random;
     }
 
     /** Selects one of the ways in which a Store with a disk runs its fsync. */
-    static CommitSettings draw(Scheduler node, RandomSource random) {
+    static CommitSettings draw(Scheduler node, RandomSource random, LongSupplier delayNs) {
         return switch (random.nextInt(4)) {
             case 0 -> CommitSettings.IN_LOOP;
-            case 1 -> CommitSettings.syncedByCallerOr(new SimSyncThreads(node, random), 1 + random.nextInt(4));
+            case 1 -> CommitSettings.syncedByCallerOr(new SimSyncThreads(node, random, delayNs), 1 + random.nextInt(4));
             default ->
-                CommitSettings.syncedBy(new SimSyncThreads(node, random), 1 + random.nextInt(4))
+                CommitSettings.syncedBy(new SimSyncThreads(node, random, delayNs), 1 + random.nextInt(4))
                         .withPeerThread(() -> random.nextInt(2) == 0);
         };
     }
 
     @Override
     public void execute(Runnable task) {
-        node.schedule(random.nextInt(random.nextInt(SLOW_ONE_IN) == 0 ? SLOW_MAX_NS : USUAL_MAX_NS), task);
+        node.schedule(delayNs.getAsLong() + random.nextInt(random.nextInt(SLOW_ONE_IN) == 0 ? SLOW_MAX_NS : USUAL_MAX_NS), task);
     }
 
     @Override

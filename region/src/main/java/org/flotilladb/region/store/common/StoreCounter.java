@@ -37,6 +37,10 @@ public enum StoreCounter {
     TIMESTAMP_READS,
     /** How long committed entries have waited for the holders of replica leases. */
     LEASE_HOLDER_WAIT_NS,
+    /** How often this Store has suspended the replica leases of another one. */
+    LEASE_SUSPENSIONS,
+    /** At present: 1 if another Store has suspended the replica leases of this one. */
+    LEASES_SUSPENDED,
     /** How often garbage collection has scanned a Region. */
     VERSION_SCANS,
     OLD_VERSIONS_REMOVED,

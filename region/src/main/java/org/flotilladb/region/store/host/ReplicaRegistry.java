@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import java.util.function.LongSupplier;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     private final MergeCoordinator merges;
     private final ActivePeers active;
     private final HibernationManager hibernation;
+    private final SlowStores slowStores;
     private final Supplier<Watcher> watcher;
 
     private final TreeMap<Long, RegionPeer> peers = new TreeMap<>();
@@ -94,6 +96,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             ReplicaHealth health,
             LockAuthority lockAuthority,
             RoundWork round,
+            LongSupplier syncNs,
             Supplier<Watcher> watcher) {
         this.watcher = watcher;
         this.resources = resources;
@@ -112,6 +115,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                 cluster::otherStoreIds,
                 round.outbox::sendHeartbeat,
                 resources.failPoints());
+        this.slowStores = new SlowStores(resources, cluster, hibernation::isUnresponsive, syncNs);
         this.disk = new DiskSpaceGuard(settings, cluster::addressOf, hibernation::isUnresponsive);
         this.random = random;
         this.logMemory = new LogMemory(settings.logs().maxMemoryBytes());
@@ -154,6 +158,15 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     public HibernationManager hibernation() {
         return hibernation;
+    }
+
+    public SlowStores slowStores() {
+        return slowStores;
+    }
+
+    @Override
+    public boolean withholdsLeases(long storeId) {
+        return slowStores.withholdsLeases(storeId);
     }
 
     public ReplicaHealth health() {
@@ -497,6 +510,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         incoming.tick();
         outgoing.tick(this);
         health.tick();
+        slowStores.tick(nowNs, active.all());
         active.tick(nowNs, this::touch);
         // The ticks of the peers have renewed the waits for locks that have changed hands.
         shared.lockWaits().tick();

@@ -99,6 +99,11 @@ final class EntryApplier implements StateMachine {
     }
 
     @Override
+    public boolean withholdsLease(long peerId) {
+        return host.withholdsLeases(replica.liveness.storeOf(replica.region(), peerId));
+    }
+
+    @Override
     public boolean allowsRandomTerms() {
         return !store.failPoints().hit("terms-repeat");
     }

@@ -31,4 +31,7 @@ public interface PeerHost {
 
     /** Commands have run outside a request, a tick or a round, and may have proposed entries. */
     void executed(long regionId);
+
+    /** Whether the replicas of another Store get no leases at present, because they would delay commits. */
+    boolean withholdsLeases(long storeId);
 }
