@@ -45,6 +45,7 @@ public final class Config {
     final int hibernateAfterTicks;
     final LongPredicate hibernateWithout;
     final LongPredicate withholdLeaseFrom;
+    final BooleanSupplier mayCampaign;
     /** Null if terms always rise by one. */
     final BooleanSupplier randomTerms;
 
@@ -85,6 +86,7 @@ public final class Config {
         hibernateAfterTicks = b.hibernateAfterTicks;
         hibernateWithout = b.hibernateWithout;
         withholdLeaseFrom = b.withholdLeaseFrom;
+        mayCampaign = b.mayCampaign;
         randomTerms = b.randomTerms;
     }
 
@@ -135,6 +137,7 @@ public final class Config {
         private int hibernateAfterTicks;
         private LongPredicate hibernateWithout = peer -> false;
         private LongPredicate withholdLeaseFrom = peer -> false;
+        private BooleanSupplier mayCampaign = () -> true;
         private BooleanSupplier randomTerms;
 
         private Builder(long id, Storage storage) {
@@ -388,6 +391,15 @@ public final class Config {
          */
         public Builder withholdLeaseFrom(LongPredicate value) {
             withholdLeaseFrom = Objects.requireNonNull(value, "withholdLeaseFrom");
+            return this;
+        }
+
+        /**
+         * Whether the peer may campaign now that its election timeout has passed; always by default. If not, it asks again at
+         * the next tick, and still votes. A process with many groups limits its elections in this way.
+         */
+        public Builder mayCampaign(BooleanSupplier value) {
+            mayCampaign = Objects.requireNonNull(value, "mayCampaign");
             return this;
         }
 

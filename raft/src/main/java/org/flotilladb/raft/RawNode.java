@@ -38,7 +38,8 @@ public final class RawNode {
             node.leaderState.tick();
         } else if (node.electionElapsed >= node.randomizedElectionTick
                 && node.tracker.canLead()
-                && !node.leaderLease.hasVotePromise()) {
+                && !node.leaderLease.hasVotePromise()
+                && node.config.mayCampaign.getAsBoolean()) {
             node.electionElapsed = 0;
             node.electionState.start();
         }

@@ -169,6 +169,7 @@ public final class RaftGroup {
                 .hibernateAfterTicks(settings.rest().afterTicks())
                 .hibernateWithout(machine::outOfReach)
                 .withholdLeaseFrom(machine::withholdsLease)
+                .mayCampaign(machine::mayCampaign)
                 .randomTerms(machine::allowsRandomTerms)
                 .seed(seed)
                 .build();

@@ -61,6 +61,11 @@ public interface StateMachine {
         return false;
     }
 
+    /** Whether this peer may campaign, now that its election timeout has passed. If not, it asks again at the next tick. */
+    default boolean mayCampaign() {
+        return true;
+    }
+
     /** Whether terms rise by a random step, so that a disk that was set back uses none of them again. */
     default boolean allowsRandomTerms() {
         return false;

@@ -151,6 +151,9 @@ final class RequestDispatcher {
             if (peer.serving()) {
                 peer.load().requested(request);
             }
+            if (request.hasScan()) {
+                regions.wakeAhead(peer, request.getScan());
+            }
             Consumer<RegionResponse> respond = response -> {
                 peer.load().answered(response);
                 loop.respond(() -> answer.accept(response));

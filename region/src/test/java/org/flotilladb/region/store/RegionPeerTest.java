@@ -372,6 +372,14 @@ class RegionPeerTest {
         public void awaitsLease(long regionId) {}
 
         @Override
+        public boolean mayCampaign(long regionId) {
+            return true;
+        }
+
+        @Override
+        public void demanded(long regionId) {}
+
+        @Override
         public boolean withholdsLeases(long storeId) {
             return false;
         }

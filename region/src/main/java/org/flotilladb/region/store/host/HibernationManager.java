@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import org.flotilladb.raft.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -18,7 +19,6 @@ import org.flotilladb.region.store.replica.RegionPeer;
  */
 public final class HibernationManager implements StoreFailureDetector.Listener {
     private static final int CHECKS_PER_TICK = 100;
-    private static final int WAKES_PER_TICK = 500;
 
     private final TreeMap<Long, RegionPeer> peers;
     private final Consumer<RegionPeer> touch;
@@ -29,7 +29,7 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
     private final int heartbeatEveryTicks;
     private final long checkEveryNs;
     private final StoreFailureDetector stores;
-    private final TreeSet<Long> toWake = new TreeSet<>();
+    private final ElectionQueue elections;
     private long lastChecked = Long.MIN_VALUE;
     private long ticks;
 
@@ -37,16 +37,18 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
      * @param peers the peers of the Store, by Region; the map changes
      * @param touch includes a peer in the current round
      */
-    public HibernationManager(
+    HibernationManager(
             GroupSettings settings,
             TreeMap<Long, RegionPeer> peers,
             Consumer<RegionPeer> touch,
+            ElectionQueue elections,
             Supplier<List<Long>> otherStoreIds,
             Runnable sendHeartbeat,
             FailPoints failPoints) {
         this.failPoints = failPoints;
         this.peers = peers;
         this.touch = touch;
+        this.elections = elections;
         this.otherStoreIds = otherStoreIds;
         this.sendHeartbeat = sendHeartbeat;
         enabled = settings.rest().on();
@@ -76,22 +78,7 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             sendHeartbeat.run();
         }
         stores.tick(otherStoreIds.get());
-        wakeSome(nowNs);
         checkSome(nowNs, checked);
-    }
-
-    private void wakeSome(long nowNs) {
-        for (int i = 0; i < WAKES_PER_TICK && !toWake.isEmpty(); i++) {
-            RegionPeer peer = peers.get(toWake.pollFirst());
-            if (peer != null && !peer.removed()) {
-                peer.group().wake(nowNs);
-                if (stores.isSilent(peer.leaderStore())) {
-                    // The election timeout has passed during the hibernation.
-                    peer.group().node().campaign(nowNs);
-                }
-                touch.accept(peer);
-            }
-        }
     }
 
     private void checkSome(long nowNs, Consumer<RegionPeer> checked) {
@@ -123,21 +110,24 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             return;
         }
         for (RegionPeer peer : peers.values()) {
-            // A follower that was woken a moment ago would still wait for a whole election timeout.
-            if (peer.leaderStore() == storeId) {
-                toWake.add(peer.region().getId());
+            // A follower that was woken a moment ago would still wait for a whole election timeout. So would one whose
+            // pre-vote a hibernated peer has ignored.
+            boolean wasIgnored = peer.group().node().role() == Role.PRE_CANDIDATE && elections.isDemanded(peer);
+            if (!peer.removed() && (peer.leaderStore() == storeId || wasIgnored)) {
+                elections.add(peer);
             }
         }
     }
 
     @Override
     public void back(long storeId) {
+        elections.removeFollowersOf(storeId);
         for (RegionPeer peer : peers.values()) {
             boolean leads = peer.group().isResting() && peer.group().node().isLeader();
             if (leads
                     && RegionPeers.onStore(peer.region(), storeId) != null
                     && peer.group().isAnyoneBehind()) {
-                toWake.add(peer.region().getId());
+                elections.add(peer);
             }
         }
     }

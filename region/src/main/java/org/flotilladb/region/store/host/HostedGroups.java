@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import org.flotilladb.raft.MessageType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -70,8 +71,11 @@ public final class HostedGroups {
 
     /** The group that must process a message, or null if it was handled or dropped. The message may create the peer. */
     public @Nullable RaftGroup receive(GroupMessage wire, Message message) {
-        return hostOf(wire.getGroupId())
-                .receive(wire, message, resources.leases().nowNs());
+        RaftGroup group = hostOf(wire.getGroupId()).receive(wire, message, resources.leases().nowNs());
+        if (group != null && message.type() == MessageType.PRE_VOTE) {
+            regions.beforeVoteRequest(group);
+        }
+        return group;
     }
 
     /** Passes a Raft message to the {@link RaftOutbox}. */

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import org.flotilladb.proto.ScanRequest;
 import java.util.function.LongSupplier;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
@@ -51,6 +52,8 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     /** The copies of stored locks get an eighth of the memory that the blocks have. */
     private static final int BLOCK_BYTES_PER_LOCK_BYTE = 8;
 
+    private static final int REGIONS_AHEAD = 32;
+
     /** Receives changes of the Regions that this Store leads. */
     public interface Watcher {
         /** A Region has changed, or this Store has started to serve it. */
@@ -73,6 +76,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     private final ReplicaHealth health;
     private final MergeCoordinator merges;
     private final ActivePeers active;
+    private final ElectionQueue elections;
     private final HibernationManager hibernation;
     private final SlowStores slowStores;
     private final Supplier<Watcher> watcher;
@@ -108,10 +112,12 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         this.health = health;
         StoreSettings settings = resources.settings();
         this.active = new ActivePeers(resources.counters());
+        this.elections = new ElectionQueue(resources, peers, this::touch);
         this.hibernation = new HibernationManager(
                 settings.groups(),
                 peers,
                 this::touch,
+                elections,
                 cluster::otherStoreIds,
                 round.outbox::sendHeartbeat,
                 resources.failPoints());
@@ -456,6 +462,42 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         return resumed;
     }
 
+    // ---- elections and wake-ups ------------------------------------------------------------------------------------
+
+    @Override
+    public boolean mayCampaign(long regionId) {
+        return elections.mayCampaign(existing(regionId));
+    }
+
+    @Override
+    public void demanded(long regionId) {
+        elections.demanded(regionId);
+    }
+
+    /** A hibernated peer ignores a vote request in favor of its leader. It must not if it knows that leader to be lost. */
+    void beforeVoteRequest(RaftGroup group) {
+        if (elections.contains(group.groupId()) && !resources.failPoints().hit("waiting-voter-not-woken")) {
+            group.wake(resources.leases().nowNs());
+        }
+    }
+
+    /**
+     * Wakes the next Regions of a scan that comes from another Region and finds this one without a lease. It would otherwise wait for a
+     * round of heartbeats, or for an election, in each of them.
+     */
+    public void wakeAhead(RegionPeer peer, ScanRequest scan) {
+        Region region = peer.region();
+        boolean hasCrossed = scan.getReverse()
+                ? scan.getEnd().equals(region.getEnd())
+                : scan.getStart().equals(region.getStart());
+        if (hasCrossed && !peer.leaseHolds() && !resources.failPoints().hit("scan-wakes-nothing-ahead")) {
+            byKey.after(region, scan).limit(REGIONS_AHEAD).forEach(next -> {
+                next.wake();
+                executed(next);
+            });
+        }
+    }
+
     // ---- removal ---------------------------------------------------------------------------------------------------
 
     @Override
@@ -525,6 +567,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                                 .orElse(0));
         StoreSettings settings = resources.settings();
         hibernation.tick(nowNs, peer -> peer.compact(settings.logs().keepAtRest(), settings.members()));
+        elections.tick();
     }
 
     public void close(String reason) {

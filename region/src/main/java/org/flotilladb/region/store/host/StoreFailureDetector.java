@@ -52,11 +52,11 @@ public final class StoreFailureDetector {
         store.incarnation = incarnation;
         store.heardAtTick = ticks;
         store.unresponsive = false;
-        if (restarted) {
-            listener.leadsNoMore(storeId);
-        }
         if (restarted || wasUnresponsive) {
             listener.back(storeId);
+        }
+        if (restarted) {
+            listener.leadsNoMore(storeId);
         }
     }
 

@@ -99,6 +99,11 @@ final class EntryApplier implements StateMachine {
     }
 
     @Override
+    public boolean mayCampaign() {
+        return host.mayCampaign(replica.regionId());
+    }
+
+    @Override
     public boolean withholdsLease(long peerId) {
         return host.withholdsLeases(replica.liveness.storeOf(replica.region(), peerId));
     }

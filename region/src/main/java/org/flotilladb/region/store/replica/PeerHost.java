@@ -34,4 +34,10 @@ public interface PeerHost {
 
     /** Whether the replicas of another Store get no leases at present, because they would delay commits. */
     boolean withholdsLeases(long storeId);
+
+    /** Whether a peer whose election timeout has passed may campaign now. If not, it waits for its turn. */
+    boolean mayCampaign(long regionId);
+
+    /** A client needs the Region, so its election must not wait for others. The caller includes the peer in the round. */
+    void demanded(long regionId);
 }

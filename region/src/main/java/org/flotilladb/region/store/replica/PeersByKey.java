@@ -1,5 +1,8 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.proto.Region;
+import org.flotilladb.proto.ScanRequest;
+import java.util.stream.Stream;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -30,6 +33,19 @@ public final class PeersByKey {
     public RegionPeer find(byte[] key) {
         Map.Entry<byte[], RegionPeer> entry = byStart.floorEntry(key);
         return entry != null && entry.getValue().contains(key) ? entry.getValue() : null;
+    }
+
+    /** The peers that a scan reaches after a Region, in its order. */
+    public Stream<RegionPeer> after(Region region, ScanRequest scan) {
+        byte[] start = region.getStart().toByteArray();
+        byte[] scanStart = scan.getStart().toByteArray();
+        byte[] scanEnd = scan.getEnd().toByteArray();
+        return scan.getReverse()
+                ? byStart.headMap(start, false).descendingMap().values().stream()
+                        .takeWhile(peer -> Arrays.compareUnsigned(scanStart, peer.region().getEnd().toByteArray()) < 0)
+                : byStart.tailMap(start, false).entrySet().stream()
+                        .takeWhile(next -> scanEnd.length == 0 || Arrays.compareUnsigned(next.getKey(), scanEnd) < 0)
+                        .map(Map.Entry::getValue);
     }
 
     /** The number of Regions on this Store, and the number that it leads. */

@@ -88,7 +88,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         this.host = host;
         health = shared.health;
         createdNs = store.clock().nanoTime();
-        replica = new ReplicaState(region, peerId, shared.cluster, shared.isUnresponsive, store);
+        replica = new ReplicaState(region, peerId, shared.cluster, shared.isUnresponsive, host::demanded, store);
         witness = new WitnessRules(replica, shared.cluster);
         hibernation = new PeerHibernation(replica);
         safePoint = new PeerSafePoint(replica::region, shared.pruner, store.failPoints());

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
@@ -25,6 +26,7 @@ final class ReplicaState {
     private final long peerId;
     private final ClusterDirectory cluster;
     private final LongPredicate isUnresponsive;
+    private final LongConsumer onDemand;
     private final LeaseClock leases;
     private final boolean isWitness;
     private volatile Region region;
@@ -40,7 +42,8 @@ final class ReplicaState {
     boolean closed;
 
     ReplicaState(
-            Region region, long peerId, ClusterDirectory cluster, LongPredicate isUnresponsive, StoreResources store) {
+            Region region, long peerId, ClusterDirectory cluster, LongPredicate isUnresponsive, LongConsumer onDemand, StoreResources store) {
+        this.onDemand = onDemand;
         this.peerId = peerId;
         this.cluster = cluster;
         this.isUnresponsive = isUnresponsive;
@@ -92,8 +95,12 @@ final class ReplicaState {
         return serveTerm != 0 && !quarantined && serveTerm == node().term() && node().isLeader();
     }
 
+    /** Wakes the group for a client. */
     void wake() {
         group.wake(nowNs());
+        if (!node().isLeader()) {
+            onDemand.accept(regionId());
+        }
     }
 
     void setRegion(Region next) {
