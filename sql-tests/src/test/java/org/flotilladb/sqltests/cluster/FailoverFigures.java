@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.cluster;
 
+import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ class FailoverFigures {
                     int leader = leader(cluster);
                     cluster.kill(leader);
                     long deadNs = System.nanoTime();
-                    gapsMs.add((writer.firstBegunAfter(deadNs) - deadNs) / 1_000_000);
+                    gapsMs.add((writer.nextWrite().get() - deadNs) / 1_000_000);
                     cluster.start(leader);
                     cluster.awaitSql(TIMEOUT_MS);
                     awaitInStep(cluster, leader);
@@ -118,15 +119,18 @@ class FailoverFigures {
     }
 
     /** Increments a counter continuously on one connection, like an application. */
-    private static final class Writer implements AutoCloseable {
+    static final class Writer implements AutoCloseable {
         final AtomicLong acknowledged = new AtomicLong();
         final AtomicLong unknown = new AtomicLong();
         final AtomicLong refused = new AtomicLong();
         private final AtomicBoolean stopping = new AtomicBoolean();
         private final String url;
         private final Thread thread;
-        private long begunNs;
-        private long endedNs;
+        /** The end of the first write that began after {@link #markNs}; null without a mark. */
+        private CompletableFuture<Long> firstEndNs;
+
+        private long markNs;
+        private long longestLaterNs;
 
         Writer(String url) {
             this.url = url;
@@ -152,8 +156,10 @@ class FailoverFigures {
                 update.executeUpdate();
                 acknowledged.incrementAndGet();
                 synchronized (this) {
-                    begunNs = begin;
-                    endedNs = System.nanoTime();
+                    long endNs = System.nanoTime();
+                    if (firstEndNs != null && begin - markNs >= 0 && !firstEndNs.complete(endNs)) {
+                        longestLaterNs = Math.max(longestLaterNs, endNs - begin);
+                    }
                     notifyAll();
                 }
             } catch (SQLException e) {
@@ -167,12 +173,16 @@ class FailoverFigures {
             }
         }
 
-        /** Returns the time at which the first write after a moment was acknowledged. */
-        synchronized long firstBegunAfter(long ns) throws InterruptedException {
-            while (begunNs - ns < 0) {
-                wait(TIMEOUT_MS);
-            }
-            return endedNs;
+        /** Completes with the time at which the first write that begins from now on is acknowledged. */
+        synchronized CompletableFuture<Long> nextWrite() {
+            markNs = System.nanoTime();
+            firstEndNs = new CompletableFuture<>();
+            return firstEndNs;
+        }
+
+        /** The longest time of a write after a {@link #nextWrite}. */
+        synchronized long longestLaterNs() {
+            return longestLaterNs;
         }
 
         long stop() throws InterruptedException {

@@ -47,7 +47,7 @@ class IdleFigures {
     @Test
     void measureIdleRegions(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, NODES);
-                Client client = new Client(cluster)) {
+                KeySpaceClient client = new KeySpaceClient(cluster)) {
             try {
                 figures(cluster, client.transactions);
             } catch (Exception | AssertionError e) {
@@ -191,34 +191,5 @@ class IdleFigures {
                     .orElseThrow());
         }
         return kilobytes;
-    }
-
-    /** Connects a client directly to the key space. */
-    private static final class Client implements AutoCloseable {
-        private final ThreadScheduler scheduler = new ThreadScheduler("idle-figures", 1);
-        private final MessageTransport transport;
-        final TransactionClient transactions;
-
-        Client(ClusterProcesses cluster) {
-            NettyThreads threads = new NettyThreads("idle-figures", 1);
-            transport = new NettyTransport(
-                    threads,
-                    HandshakePolicy.CLIENT,
-                    NodeSecurity.of(null, false, null).client(),
-                    threads::close);
-            List<String> addresses = new ArrayList<>();
-            for (int i = 0; i < NODES; i++) {
-                addresses.add(cluster.address(i));
-            }
-            transactions = new TransactionClient(
-                    ClientSettings.of(addresses),
-                    new ClientEnvironment(new SystemClock(), scheduler, SeededRandom.fromSystem(), transport, null));
-        }
-
-        @Override
-        public void close() {
-            transport.close();
-            scheduler.close();
-        }
     }
 }
