@@ -1,5 +1,7 @@
 package org.flotilladb.sqltests.cluster;
 
+import org.flotilladb.sqltests.processes.SlowDisk;
+import java.util.EnumSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -124,6 +126,24 @@ class ClusterHistoryTest {
                     operations,
                     new Load(24, 3, Math.max(100, operations / FAULTS), 100));
             assertTrue(reads.sum("reads_newest_replica") > 0, "no statement was served by a replica lease");
+        }
+    }
+
+    /** The applications lose their replica leases and get them back, while leaders move and Regions split. */
+    @ParameterizedTest
+    @EnumSource(names = {"REGISTER", "CAUSAL_READS"})
+    void slowApplicationsShowNoForbiddenAnomaly(WorkloadKind workload) throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.startApplications(folder, 3, true)) {
+            AtomicInteger next = new AtomicInteger();
+            run(
+                    cluster,
+                    () -> cluster.connect(next.getAndIncrement() % 3),
+                    workload,
+                    ConsistencyLevel.READ_COMMITTED,
+                    OPERATIONS,
+                    new Load(12, 0, 1000, 100));
+            assertTrue(reads.sum("reads_newest_replica") > 0, "no statement was served by a replica lease");
+            assertTrue(cluster.logs().contains("Suspending the read leases"), "no application has lost its leases");
         }
     }
 
@@ -276,7 +296,10 @@ class ClusterHistoryTest {
             SPLIT,
             MERGE,
             /** Moves peers to other nodes. The cluster needs more nodes than replicas for this. */
-            MEMBERS
+            MEMBERS,
+            /** Of a node that does not lead the first Region, like the next one. */
+            SLOW_DISK,
+            REPEATED_PAUSES
         }
 
         private static final int REPLICAS = 3;
@@ -296,9 +319,9 @@ class ClusterHistoryTest {
             this.url = url;
             this.workload = workload;
             this.nodes = cluster.pids().size();
-            this.kinds = Stream.of(Kind.values())
-                    .filter(kind -> kind != Kind.MEMBERS || nodes > REPLICAS)
-                    .toList();
+            this.kinds = cluster.hasSlowDisks()
+                    ? List.of(Kind.SLOW_DISK, Kind.LEADERS, Kind.SPLIT, Kind.REPEATED_PAUSES)
+                    : List.copyOf(EnumSet.range(Kind.KILL, nodes > REPLICAS ? Kind.MEMBERS : Kind.MERGE));
         }
 
         boolean eachHasBeen() {
@@ -321,6 +344,17 @@ class ClusterHistoryTest {
                         duringFault.run();
                     } finally {
                         cluster.resume(node);
+                    }
+                }
+                case SLOW_DISK -> {
+                    SlowDisk disk = cluster.disk(follower(node));
+                    disk.setSlow(true);
+                    duringFault.run();
+                    disk.setSlow(false);
+                }
+                case REPEATED_PAUSES -> {
+                    try (var _ = cluster.pauseRepeatedly(follower(node))) {
+                        duringFault.run();
                     }
                 }
                 case PARTITION -> {
@@ -356,6 +390,11 @@ class ClusterHistoryTest {
             if (active) {
                 counts.merge(kind, 1, Integer::sum);
             }
+        }
+
+        private int follower(int preferred) throws SQLException {
+            boolean leads = cluster.address(preferred).equals(regions("LEADER").values().iterator().next());
+            return leads ? (preferred + 1) % nodes : preferred;
         }
 
         /**

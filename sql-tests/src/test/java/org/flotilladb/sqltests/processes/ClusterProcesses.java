@@ -46,6 +46,9 @@ public final class ClusterProcesses implements AutoCloseable {
     /** The threads of the proxy read this list. */
     private final List<JavaProcess> nodes = new CopyOnWriteArrayList<>();
 
+    /** By node; empty unless the disks can be slowed. */
+    private final List<SlowDisk> disks = new ArrayList<>();
+
     /** Whether the last initial member is a witness. */
     private boolean hasWitness;
 
@@ -115,9 +118,17 @@ public final class ClusterProcesses implements AutoCloseable {
      * #connect(int)}. Linux only.
      */
     public static ClusterProcesses startApplications(Path directory, int count) throws IOException {
+        return startApplications(directory, count, false);
+    }
+
+    /** @param hasSlowDisks whether each node has a {@link #disk} */
+    public static ClusterProcesses startApplications(Path directory, int count, boolean hasSlowDisks) throws IOException {
         ClusterProcesses cluster = new ClusterProcesses(directory, count, List.of(), APPLICATION_OPTIONS, true);
         for (int i = 0; i < count; i++) {
             cluster.agentPorts.add(ReservedPorts.port());
+            if (hasSlowDisks) {
+                cluster.disks.add(new SlowDisk(directory.resolve("disk" + (i + 1))));
+            }
         }
         return start(cluster, count);
     }
@@ -187,7 +198,8 @@ public final class ClusterProcesses implements AutoCloseable {
         List<String> arguments = isServer
                 ? arguments(index)
                 : List.of(applicationUrl(index), agentPorts.get(index).toString());
-        nodes.set(index, JavaProcess.start(directory, javaOptions, main, arguments, line -> {}));
+        List<String> command = JavaProcess.command(javaOptions, main, arguments);
+        nodes.set(index, JavaProcess.start(directory, hasSlowDisks() ? disk(index).around(command) : command, line -> {}));
         if (!isServer) {
             startNode(index);
         }
@@ -236,6 +248,18 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Sends SIGSTOP to a node. Its process is paused, and its connections stay open. */
     public void pause(int index) {
         nodes.get(index).signal("STOP");
+    }
+
+    public RepeatedPauses pauseRepeatedly(int index) {
+        return new RepeatedPauses(nodes.get(index));
+    }
+
+    public boolean hasSlowDisks() {
+        return !disks.isEmpty();
+    }
+
+    public SlowDisk disk(int index) {
+        return disks.get(index);
     }
 
     /** Sends SIGCONT to a node. */
