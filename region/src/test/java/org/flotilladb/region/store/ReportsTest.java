@@ -149,6 +149,9 @@ class ReportsTest {
         lost.failed.run();
         assertEquals(1, asked.size(), "not immediately");
         reports.send(false);
+        Asked probe = next("a");
+        assertEquals(List.of(), probe.ids(), "the member may be down");
+        answer(probe, 1);
         assertEquals(List.of(1L, 3L), next("a").ids());
     }
 
@@ -163,6 +166,7 @@ class ReportsTest {
                         .build());
         assertEquals(List.of(), responses);
         reports.send(false);
+        answer(next("a"), 1);
         assertEquals(List.of(1L), next("a").ids());
     }
 

@@ -65,6 +65,12 @@ public final class RegionHeartbeatSender {
         /** The Regions of the batch that waits for a response; null: the next batch may be sent. */
         private List<Long> sent;
 
+        /**
+         * Whether the last request has failed. The next one is then empty: with a member that is down, each change of one Region
+         * would otherwise build a whole batch again.
+         */
+        private boolean hasFailed;
+
         private long table;
         /** A new member may lead within a second, and clients then need its routes. So it does not wait for the next greeting. */
         private boolean isNew = true;
@@ -147,7 +153,7 @@ public final class RegionHeartbeatSender {
         RegionHeartbeatRequest.Builder batch = RegionHeartbeatRequest.newBuilder();
         List<Long> ids = new ArrayList<>();
         int bytes = 0;
-        while (!to.due.isEmpty() && ids.size() < MAX_BATCH_REGIONS && bytes < MAX_BATCH_BYTES) {
+        while (!to.hasFailed && !to.due.isEmpty() && ids.size() < MAX_BATCH_REGIONS && bytes < MAX_BATCH_BYTES) {
             long id = to.due.pollFirst();
             RegionHeartbeat report = regions.describe(id);
             if (report != null) {
@@ -156,7 +162,7 @@ public final class RegionHeartbeatSender {
                 ids.add(id);
             }
         }
-        if (ids.isEmpty() && !greet) {
+        if (ids.isEmpty() && !greet && !to.hasFailed) {
             return;
         }
         to.sent = ids;
@@ -173,6 +179,7 @@ public final class RegionHeartbeatSender {
             return;
         }
         from.sent = null;
+        from.hasFailed = false;
         long table = answer.getRegionHeartbeat().getTableId();
         if (from.table != table) {
             from.table = table;
@@ -185,5 +192,6 @@ public final class RegionHeartbeatSender {
     private static void failed(Listener to) {
         to.due.addAll(to.sent);
         to.sent = null;
+        to.hasFailed = true;
     }
 }
