@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SlowInstanceFigures {
     private static final int SECONDS = Integer.getInteger("flotilla.seconds", 20);
     private static final int COMMITS_PER_SECOND = 100;
-    private static final int WARM_UP_COMMITS = 20_000;
+    private static final int WARM_UP_SECONDS = 30;
     private static final int ADAPTATION_SECONDS = 10;
     private static final String QUERY = "SELECT n FROM counter WHERE id = 1";
 
@@ -57,8 +57,9 @@ class SlowInstanceFigures {
             // The leaders move to the instance that writes.
             String ledElsewhere =
                     "SELECT COUNT(*) FROM FLOTILLA.REGIONS WHERE LEADER <> '" + addresses.getFirst() + "'";
-            while (commits < WARM_UP_COMMITS || number(sql, ledElsewhere) > 0) {
-                commit(1, 10 * COMMITS_PER_SECOND);
+            commit(WARM_UP_SECONDS, 10 * COMMITS_PER_SECOND);
+            while (number(sql, ledElsewhere) > 0) {
+                commit(1, COMMITS_PER_SECOND);
             }
             commit(ADAPTATION_SECONDS, COMMITS_PER_SECOND);
             measure("healthy", SECONDS);
