@@ -1,8 +1,8 @@
 package org.flotilladb.raft;
 
-import java.util.function.LongConsumer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.flotilladb.raft.quorum.IdSet;
 import org.flotilladb.raft.tracker.ReplicationProgress;
 

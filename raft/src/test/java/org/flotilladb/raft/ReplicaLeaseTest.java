@@ -1,14 +1,14 @@
 package org.flotilladb.raft;
 
-import java.util.HashSet;
-import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -75,7 +75,8 @@ class ReplicaLeaseTest {
     @Test
     void withheldLeaseDelaysCommitsUntilItExpires() throws Exception {
         Set<Long> withheld = new HashSet<>();
-        RaftTestGroup group = ledByPeer1(ConfState.ofVoters(1L, 2L, 3L), 3, builder -> builder.withholdLeaseFrom(withheld::contains));
+        RaftTestGroup group =
+                ledByPeer1(ConfState.ofVoters(1L, 2L, 3L), 3, builder -> builder.withholdLeaseFrom(withheld::contains));
         group.node(3).wantReplicaLease(true);
         group.ticks(4);
         withheld.add(3L);

@@ -13,7 +13,12 @@ import java.util.TreeMap;
  * @param onlyCopy a warning if one of several nodes has the only copy of data; otherwise empty
  */
 public record ClusterHealth(
-        String problem, List<String> nodes, SortedMap<String, String> missing, List<String> slow, int failingBackups, String onlyCopy) {
+        String problem,
+        List<String> nodes,
+        SortedMap<String, String> missing,
+        List<String> slow,
+        int failingBackups,
+        String onlyCopy) {
     /** For a database whose nodes were not asked. */
     public static ClusterHealth without(String problem) {
         return new ClusterHealth(problem, List.of(), new TreeMap<>(), List.of(), 0, "");

@@ -111,7 +111,11 @@ public record FlotillaMetric(
                             key -> status -> status.getRemoteQueriesOrDefault(key, 0)),
             counter(NODE, "lease.holder.wait", MS, "Time that commits waited for replicas that serve reads")
                     .of("lease_holder_wait_ms", NodeStatusResponse::getLeaseHolderWaitMs),
-            gauge(NODE, "leases.suspended", NONE, "1 while the node must read at the leader, because it has delayed commits")
+            gauge(
+                            NODE,
+                            "leases.suspended",
+                            NONE,
+                            "1 while the node must read at the leader, because it has delayed commits")
                     .of("leases_suspended"),
             gauge(NODE, "transactions.waiting", NONE, "Transactions that wait for a lock")
                     .of("transactions_waiting", NodeStatusResponse::getTransactionsWaiting),

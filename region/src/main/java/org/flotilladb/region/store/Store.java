@@ -175,7 +175,17 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         LockAuthority lockAuthority =
                 new LockAuthority(cluster::askLeader, leases, loop::submit, settings.failPoints());
         regions = new ReplicaRegistry(
-                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round, syncTimes::meanNs, this::watch);
+                resources,
+                random,
+                cluster,
+                byKey,
+                outgoing,
+                incoming,
+                health,
+                lockAuthority,
+                round,
+                syncTimes::meanNs,
+                this::watch);
         groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);

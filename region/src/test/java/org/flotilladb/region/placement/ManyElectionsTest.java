@@ -30,7 +30,11 @@ class ManyElectionsTest {
 
     private void open(String bug) {
         cluster = new RoleCluster(
-                1, settings -> settings.withFailPoints(FailPoints.of(name -> name.equals(bug))), SERVER, SERVER, SERVER);
+                1,
+                settings -> settings.withFailPoints(FailPoints.of(name -> name.equals(bug))),
+                SERVER,
+                SERVER,
+                SERVER);
         cluster.done(cluster.client.splitAll(
                 IntStream.range(1, REGIONS).mapToObj(RoleCluster::key).toList()));
         cluster.run(1000);
@@ -46,7 +50,10 @@ class ManyElectionsTest {
     }
 
     private static long count(List<RoleCluster.Node> nodes, Predicate<PeerView> matches) {
-        return nodes.stream().flatMap(node -> node.peers().stream()).filter(matches).count();
+        return nodes.stream()
+                .flatMap(node -> node.peers().stream())
+                .filter(matches)
+                .count();
     }
 
     private long elected() {
@@ -112,7 +119,9 @@ class ManyElectionsTest {
     void scanWakesTheNextRegionsOfItsRange(boolean descends, int inRange, long awake, String bug) {
         open(bug);
         hibernate();
-        cluster.done(cluster.client.begin(false).scan(RoleCluster.key(50), RoleCluster.key(50 + inRange), descends, 1, 1000));
+        cluster.done(cluster.client
+                .begin(false)
+                .scan(RoleCluster.key(50), RoleCluster.key(50 + inRange), descends, 1, 1000));
         assertEquals(awake, count(List.of(leader), peer -> !peer.rests()));
     }
 }

@@ -1,7 +1,5 @@
 package org.flotilladb.region.placement;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.flotilladb.region.store.common.StoreRole.APPLICATION;
 import static org.flotilladb.region.store.common.StoreRole.SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -20,6 +18,8 @@ import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Regions grow while a split would spread nothing, and their replicas catch up however large they are. */
 @Tag("heavy")
@@ -140,7 +140,9 @@ class RegionSizesTest {
     private void scanFor(long ms, boolean descends) {
         for (long endMs = cluster.nowMs() + ms; cluster.nowMs() < endMs; cluster.run(30)) {
             for (Region region : cluster.regions()) {
-                byte[] end = region.getEnd().isEmpty() ? new byte[] {'z'} : region.getEnd().toByteArray();
+                byte[] end = region.getEnd().isEmpty()
+                        ? new byte[] {'z'}
+                        : region.getEnd().toByteArray();
                 var _ = cluster.client.begin(false).scan(region.getStart().toByteArray(), end, descends, 1, 1000);
             }
         }

@@ -215,7 +215,8 @@ class ReportsTest {
         assertTrue(reports.isWorth(null, said, false));
         assertTrue(reports.isWorth(said, new ReportedState(5 * SECOND_NS, new Size(10_100, 11), 1, false), false));
         assertFalse(reports.isWorth(said, new ReportedState(59 * SECOND_NS, new Size(10_900, 10), 9, false), false));
-        assertTrue(reports.isWorth(said, new ReportedState(SECOND_NS, said.size(), 10, false), false), "no longer idle");
+        assertTrue(
+                reports.isWorth(said, new ReportedState(SECOND_NS, said.size(), 10, false), false), "no longer idle");
         assertTrue(reports.isWorth(said, new ReportedState(60 * SECOND_NS, said.size(), 0, false), false));
     }
 

@@ -1,7 +1,5 @@
 package org.flotilladb.sqltests.cluster;
 
-import org.flotilladb.sqltests.processes.SlowDisk;
-import java.util.EnumSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +10,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +20,8 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
+import org.flotilladb.sqltests.processes.SlowDisk;
 import org.flotilladb.tools.bench.ConnectionSource;
 import org.flotilladb.tools.history.AnomalyKind;
 import org.flotilladb.tools.history.ClientHistory;
@@ -393,7 +392,8 @@ class ClusterHistoryTest {
         }
 
         private int follower(int preferred) throws SQLException {
-            boolean leads = cluster.address(preferred).equals(regions("LEADER").values().iterator().next());
+            boolean leads = cluster.address(preferred)
+                    .equals(regions("LEADER").values().iterator().next());
             return leads ? (preferred + 1) % nodes : preferred;
         }
 

@@ -1,6 +1,5 @@
 package org.flotilladb.sqltests.cluster;
 
-import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.ByteBuffer;
@@ -10,7 +9,7 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
@@ -43,7 +42,8 @@ class RegionsFailoverFigures {
             try (ClusterProcesses cluster = ClusterProcesses.start(folder.resolve("round" + round), 3);
                     Connection connection = DriverManager.getConnection(cluster.url("main"));
                     Statement sql = connection.createStatement()) {
-                sql.execute("CREATE TABLE counter(id INT PRIMARY KEY, n BIGINT) AS SELECT X, 0 FROM SYSTEM_RANGE(1, 3)");
+                sql.execute(
+                        "CREATE TABLE counter(id INT PRIMARY KEY, n BIGINT) AS SELECT X, 0 FROM SYSTEM_RANGE(1, 3)");
                 if (isSplit) {
                     split(cluster, sql);
                 }
@@ -58,12 +58,21 @@ class RegionsFailoverFigures {
         try (KeySpaceClient client = new KeySpaceClient(cluster)) {
             byte[] start = {};
             while (start.length == 0) {
-                start = client.transactions.regions(new byte[0], new byte[0]).get().getLast().region().getStart().toByteArray();
+                start = client.transactions
+                        .regions(new byte[0], new byte[0])
+                        .get()
+                        .getLast()
+                        .region()
+                        .getStart()
+                        .toByteArray();
             }
             byte[] prefix = start;
             client.transactions
                     .splitAll(IntStream.range(2, REGIONS)
-                            .mapToObj(i -> ByteBuffer.allocate(prefix.length + Integer.BYTES).put(prefix).putInt(i).array())
+                            .mapToObj(i -> ByteBuffer.allocate(prefix.length + Integer.BYTES)
+                                    .put(prefix)
+                                    .putInt(i)
+                                    .array())
                             .toList())
                     .get();
         }

@@ -1,6 +1,5 @@
 package org.flotilladb.sqltests.cluster;
 
-import org.flotilladb.base.ReservedPorts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.flotilladb.sqltests.processes.RepeatedPauses;
 import org.flotilladb.sqltests.processes.SlowDisk;
@@ -89,8 +89,9 @@ class SlowInstanceFigures {
     }
 
     private void measureRecovery(Statement sql, String node) throws SQLException {
-        String localReads = "SELECT STATUS_VALUE FROM FLOTILLA_STATUS() WHERE NAME = 'reads_newest_replica' AND NODE = '"
-                + node + "'";
+        String localReads =
+                "SELECT STATUS_VALUE FROM FLOTILLA_STATUS() WHERE NAME = 'reads_newest_replica' AND NODE = '" + node
+                        + "'";
         long beganNs = System.nanoTime();
         for (long before = number(sql, localReads); number(sql, localReads) == before; ) {
             commit(1, COMMITS_PER_SECOND);

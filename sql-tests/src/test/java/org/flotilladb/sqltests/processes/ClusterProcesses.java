@@ -122,7 +122,8 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** @param hasSlowDisks whether each node has a {@link #disk} */
-    public static ClusterProcesses startApplications(Path directory, int count, boolean hasSlowDisks) throws IOException {
+    public static ClusterProcesses startApplications(Path directory, int count, boolean hasSlowDisks)
+            throws IOException {
         ClusterProcesses cluster = new ClusterProcesses(directory, count, List.of(), APPLICATION_OPTIONS, true);
         for (int i = 0; i < count; i++) {
             cluster.agentPorts.add(ReservedPorts.port());
@@ -199,7 +200,9 @@ public final class ClusterProcesses implements AutoCloseable {
                 ? arguments(index)
                 : List.of(applicationUrl(index), agentPorts.get(index).toString());
         List<String> command = JavaProcess.command(javaOptions, main, arguments);
-        nodes.set(index, JavaProcess.start(directory, hasSlowDisks() ? disk(index).around(command) : command, line -> {}));
+        nodes.set(
+                index,
+                JavaProcess.start(directory, hasSlowDisks() ? disk(index).around(command) : command, line -> {}));
         if (!isServer) {
             startNode(index);
         }

@@ -95,7 +95,9 @@ final class SimServer {
             SimulationSettings simulation,
             RandomSource random) {
         Supplier<KvStore> memory = simulation.memory();
-        this.commits = simulation.isScripted() ? (scheduler, draws) -> CommitSettings.IN_LOOP : (scheduler, draws) -> SimSyncThreads.draw(scheduler, draws, this::syncDelayNs);
+        this.commits = simulation.isScripted()
+                ? (scheduler, draws) -> CommitSettings.IN_LOOP
+                : (scheduler, draws) -> SimSyncThreads.draw(scheduler, draws, this::syncDelayNs);
         this.initialMember = initialMember;
         this.world = world;
         this.id = id;

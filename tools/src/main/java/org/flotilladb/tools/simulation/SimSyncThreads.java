@@ -38,7 +38,9 @@ final class SimSyncThreads implements Scheduler {
 
     @Override
     public void execute(Runnable task) {
-        node.schedule(delayNs.getAsLong() + random.nextInt(random.nextInt(SLOW_ONE_IN) == 0 ? SLOW_MAX_NS : USUAL_MAX_NS), task);
+        node.schedule(
+                delayNs.getAsLong() + random.nextInt(random.nextInt(SLOW_ONE_IN) == 0 ? SLOW_MAX_NS : USUAL_MAX_NS),
+                task);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.junit.jupiter.params.provider.NullSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +8,7 @@ import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica that is read and slow, beside a client that writes. Ticks and leases are half as long as in production. */
@@ -22,7 +21,8 @@ class SlowReplicaScenarioTest extends ReadScenario {
 
     @Override
     void prepare(SimServer server) {
-        server.syncWith((node, random) -> CommitSettings.syncedBy(new SimSyncThreads(node, random, server::syncDelayNs), 4));
+        server.syncWith(
+                (node, random) -> CommitSettings.syncedBy(new SimSyncThreads(node, random, server::syncDelayNs), 4));
     }
 
     private void formWithLeases(String bug) {
@@ -115,10 +115,11 @@ class SlowReplicaScenarioTest extends ReadScenario {
     void pausedHolderGetsNoRenewal(boolean ruleHolds) {
         formWithLeases(ruleHolds ? null : "late-holder-renewed");
         int[] leaseMessages = {0, 0};
-        world.network().listen((from, message) -> message.getRaft().getMessagesList().stream()
-                .filter(each -> each.getMessage().hasReplicaLease())
-                .filter(each -> each.getFromStore() == slow.storeId() || each.getToStore() == slow.storeId())
-                .forEach(each -> leaseMessages[each.getFromStore() == slow.storeId() ? 0 : 1]++));
+        world.network()
+                .listen((from, message) -> message.getRaft().getMessagesList().stream()
+                        .filter(each -> each.getMessage().hasReplicaLease())
+                        .filter(each -> each.getFromStore() == slow.storeId() || each.getToStore() == slow.storeId())
+                        .forEach(each -> leaseMessages[each.getFromStore() == slow.storeId() ? 0 : 1]++));
         await("the replica requests a renewal", () -> leaseMessages[0] > 0);
         slow.node().pause(2000 * MS);
         leaseMessages[1] = 0;

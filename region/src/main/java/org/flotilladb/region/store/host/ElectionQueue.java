@@ -122,7 +122,12 @@ final class ElectionQueue {
     /** The peer of a Region, or null if it is gone, or if another Store has started an election since this term. */
     private @Nullable RegionPeer inTerm(long regionId, @Nullable Long term) {
         RegionPeer peer = term == null ? null : peers.get(regionId);
-        return peer != null && !peer.removed() && term != null && peer.group().node().term() == term ? peer : null;
+        return peer != null
+                        && !peer.removed()
+                        && term != null
+                        && peer.group().node().term() == term
+                ? peer
+                : null;
     }
 
     private void start(RegionPeer peer) {

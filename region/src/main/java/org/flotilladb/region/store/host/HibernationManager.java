@@ -1,13 +1,12 @@
 package org.flotilladb.region.store.host;
 
-import org.flotilladb.raft.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.RegionPeers;
+import org.flotilladb.raft.Role;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.replica.RegionPeer;

@@ -1,12 +1,12 @@
 package org.flotilladb.region.store.host;
 
-import org.flotilladb.raft.MessageType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.raft.Message;
+import org.flotilladb.raft.MessageType;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
@@ -71,7 +71,8 @@ public final class HostedGroups {
 
     /** The group that must process a message, or null if it was handled or dropped. The message may create the peer. */
     public @Nullable RaftGroup receive(GroupMessage wire, Message message) {
-        RaftGroup group = hostOf(wire.getGroupId()).receive(wire, message, resources.leases().nowNs());
+        RaftGroup group = hostOf(wire.getGroupId())
+                .receive(wire, message, resources.leases().nowNs());
         if (group != null && message.type() == MessageType.PRE_VOTE) {
             regions.beforeVoteRequest(group);
         }

@@ -1,7 +1,5 @@
 package org.flotilladb.region.store.host;
 
-import org.flotilladb.proto.ScanRequest;
-import java.util.function.LongSupplier;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,11 +9,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionPeers;
+import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.LogMemory;

@@ -61,7 +61,8 @@ public final class SlowStores {
     private long noticeUntilTick;
 
     /** @param ownSyncNs the mean time of an fsync on this Store. Where all disks are slow, replicas differ by so much */
-    SlowStores(StoreResources resources, ClusterDirectory cluster, LongPredicate isUnresponsive, LongSupplier ownSyncNs) {
+    SlowStores(
+            StoreResources resources, ClusterDirectory cluster, LongPredicate isUnresponsive, LongSupplier ownSyncNs) {
         this.cluster = cluster;
         this.isUnresponsive = isUnresponsive;
         this.ownSyncNs = ownSyncNs;
@@ -104,7 +105,8 @@ public final class SlowStores {
             RawNode node = peer.group().node();
             if (node.isLeader()) {
                 node.forEachPeerBehindSince(
-                        lateSinceNs, id -> markLate(peer.liveness().storeOf(peer.region(), id), node.isLeaseHolder(id)));
+                        lateSinceNs,
+                        id -> markLate(peer.liveness().storeOf(peer.region(), id), node.isLeaseHolder(id)));
             }
         }
         boolean hasWrites = counters.get(StoreCounter.PROPOSALS) != proposals;
@@ -135,7 +137,9 @@ public final class SlowStores {
         }
         if (store.isSuspended && ticks - store.slowTick >= store.waitTicks) {
             store.isSuspended = false;
-            LOG.warn("Granting read leases to the node at {} again: it keeps up with the commits", cluster.addressOf(storeId));
+            LOG.warn(
+                    "Granting read leases to the node at {} again: it keeps up with the commits",
+                    cluster.addressOf(storeId));
         }
     }
 

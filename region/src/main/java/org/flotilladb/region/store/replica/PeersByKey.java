@@ -1,11 +1,11 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.proto.Region;
-import org.flotilladb.proto.ScanRequest;
-import java.util.stream.Stream;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+import org.flotilladb.proto.Region;
+import org.flotilladb.proto.ScanRequest;
 
 /**
  * Finds the peer of a key, also one that serves no reads. The loop changes the index. Any thread reads it, and may find it
@@ -42,7 +42,9 @@ public final class PeersByKey {
         byte[] scanEnd = scan.getEnd().toByteArray();
         return scan.getReverse()
                 ? byStart.headMap(start, false).descendingMap().values().stream()
-                        .takeWhile(peer -> Arrays.compareUnsigned(scanStart, peer.region().getEnd().toByteArray()) < 0)
+                        .takeWhile(peer -> Arrays.compareUnsigned(
+                                        scanStart, peer.region().getEnd().toByteArray())
+                                < 0)
                 : byStart.tailMap(start, false).entrySet().stream()
                         .takeWhile(next -> scanEnd.length == 0 || Arrays.compareUnsigned(next.getKey(), scanEnd) < 0)
                         .map(Map.Entry::getValue);

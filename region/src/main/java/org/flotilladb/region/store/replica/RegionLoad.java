@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.proto.RegionResponse;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +8,7 @@ import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RegionResponse;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except

@@ -42,7 +42,12 @@ final class ReplicaState {
     boolean closed;
 
     ReplicaState(
-            Region region, long peerId, ClusterDirectory cluster, LongPredicate isUnresponsive, LongConsumer onDemand, StoreResources store) {
+            Region region,
+            long peerId,
+            ClusterDirectory cluster,
+            LongPredicate isUnresponsive,
+            LongConsumer onDemand,
+            StoreResources store) {
         this.onDemand = onDemand;
         this.peerId = peerId;
         this.cluster = cluster;
