@@ -88,6 +88,7 @@ class RegionLoadTest {
                 load.requested(prewrite);
                 load.readLocally();
             }
+            load.foundRow();
             nowNs += SECOND_NS;
             load.roll(nowNs);
         }

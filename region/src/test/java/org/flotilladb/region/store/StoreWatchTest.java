@@ -67,7 +67,7 @@ class StoreWatchTest {
         watch.heard(OTHER, INCARNATION);
         ticks(1);
         watch.heard(OTHER, INCARNATION + 1);
-        assertEquals(List.of("leads no more: 7", "back: 7"), events);
+        assertEquals(List.of("back: 7", "leads no more: 7"), events);
     }
 
     @Test

@@ -56,6 +56,7 @@ public final class StoreFailureDetector {
             listener.back(storeId);
         }
         if (restarted) {
+            // This comes last, because the return of a Store withdraws the elections of its followers.
             listener.leadsNoMore(storeId);
         }
     }
