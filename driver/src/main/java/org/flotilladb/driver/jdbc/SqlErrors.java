@@ -6,6 +6,7 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.SQLTransientConnectionException;
+import java.util.Set;
 import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.driver.csv.CsvException;
@@ -20,6 +21,10 @@ import org.h2.mvstore.MVStoreException;
  * statement, on the thread of the application.
  */
 public final class SqlErrors {
+    /** These say nothing about a transaction. */
+    private static final Set<Integer> UNCLASSIFIED =
+            Set.of(ErrorCode.GENERAL_ERROR_1, ErrorCode.EXCEPTION_IN_FUNCTION_1);
+
     private SqlErrors() {}
 
     /** Converts what has escaped from the parts below a connection. Returns null for any other exception. */
@@ -58,6 +63,14 @@ public final class SqlErrors {
         for (Throwable cause = e.getCause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof CsvException) {
                 return new SQLDataException(cause.getMessage(), "22000", ErrorCode.IO_EXCEPTION_1, e);
+            }
+            if (cause instanceof StackOverflowError && UNCLASSIFIED.contains(e.getErrorCode())) {
+                return new SQLException(
+                        "The statement, or a value or function in it, is nested too deeply for the stack of this thread: use"
+                                + " lists such as IN (...) or several statements, or increase the stack (-Xss).",
+                        "54001",
+                        e.getErrorCode(),
+                        e);
             }
             // The brackets keep the build of the one jar from relocating the name.
             if (cause instanceof NoClassDefFoundError

@@ -202,6 +202,51 @@ class StatementContractTest {
         assertEquals(List.of(), values("SELECT v FROM t"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"(", "NOT ", "ARRAY[", "id + "})
+    void textThatIsNestedTooDeeplyFailsAloneWithItsState(String level) throws SQLException {
+        String deep =
+                "SELECT " + level.repeat(30_000) + "1" + (level.equals("(") ? ")".repeat(30_000) : "") + " FROM t";
+        connection.setAutoCommit(false);
+        statement.execute("INSERT INTO t (v) VALUES ('a')");
+
+        assertEquals(
+                "54001",
+                assertThrows(SQLException.class, () -> statement.execute(deep)).getSQLState());
+        assertEquals(
+                "54001",
+                assertThrows(SQLException.class, () -> connection.prepareStatement(deep))
+                        .getSQLState());
+
+        connection.commit();
+        assertEquals(List.of("a"), values("SELECT v FROM t"));
+    }
+
+    @Test
+    void valueThatExhaustsTheStackFailsWithItsState() throws SQLException {
+        statement.addBatch("INSERT INTO t (v) VALUES ('ab')");
+        statement.addBatch("UPDATE t SET v = REGEXP_REPLACE(REPEAT(v, 100000), '(a|b)*', '')");
+
+        assertEquals(
+                "54001",
+                assertThrows(BatchUpdateException.class, statement::executeBatch)
+                        .getSQLState());
+        assertEquals(List.of("ab"), values("SELECT v FROM t"));
+    }
+
+    @Test
+    void constantThatNoHeapHoldsEndsTheTransactionAndNotTheConnection() throws SQLException {
+        connection.setAutoCommit(false);
+        statement.execute("INSERT INTO t (v) VALUES ('a')");
+
+        // Java has no array of this length.
+        SQLException e = assertThrows(SQLException.class, () -> statement.execute("SELECT SPACE(2147483647)"));
+
+        assertEquals("53200", e.getSQLState());
+        connection.commit();
+        assertEquals(List.of(), values("SELECT v FROM t"));
+    }
+
     @Test
     void queryInBatchIsRejected() throws SQLException {
         statement.addBatch("SELECT * FROM t");

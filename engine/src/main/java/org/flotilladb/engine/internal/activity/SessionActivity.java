@@ -198,7 +198,7 @@ public final class SessionActivity implements TransactionObserver {
     private static String plan(Prepared executed) {
         try {
             return StatementShapes.ofPlan(executed.getPlanSQL(HasSQL.ADD_PLAN_INFORMATION | HasSQL.TRACE_SQL_FLAGS));
-        } catch (RuntimeException | StackOverflowError e) {
+        } catch (RuntimeException | StackOverflowError | OutOfMemoryError e) {
             // The statement has left the gate, so a DDL statement may be removing its objects.
             return "";
         }

@@ -113,8 +113,12 @@ final class StatementLoop<T> {
         DdlGate.Pass pass = enterGate();
         try {
             return described().description();
-        } catch (DbException e) {
-            throw e.getSQLException();
+        } catch (DbException | OutOfMemoryError | StackOverflowError e) {
+            // The parser computes constants, and calls itself for each level of the text.
+            SQLException failure = DbException.convert(e).getSQLException();
+            throw SqlErrorConverter.isOutOfMemory(failure)
+                    ? afterRollback(SqlErrorConverter.outOfMemory(true, failure))
+                    : failure;
         } finally {
             state().pass().passes(null, null);
             pass.leave();
@@ -299,7 +303,7 @@ final class StatementLoop<T> {
             SQLException converted = SqlErrorConverter.convert(e).getSQLException();
             return Outcome.of(
                     failsByShortcut(converted, attempt) ? Next.AGAIN_WITHOUT_SHORTCUTS : Next.THROW, converted);
-        } catch (DbException | OutOfMemoryError e) {
+        } catch (DbException | OutOfMemoryError | StackOverflowError e) {
             return Outcome.of(Next.THROW, DbException.convert(e).getSQLException());
         }
     }
@@ -625,9 +629,10 @@ final class StatementLoop<T> {
         boolean writeConflicts = surfaced.getErrorCode() == ErrorCode.DEADLOCK_1
                 && description.kind() != Kind.QUERY
                 && state().inTransaction();
-        if (!isOutOfMemory && !writeConflicts) {
-            return surfaced;
-        }
+        return isOutOfMemory || writeConflicts ? afterRollback(surfaced) : surfaced;
+    }
+
+    private SQLException afterRollback(SQLException surfaced) {
         try {
             connection.rollback();
         } catch (SQLException | DbException | KeySpaceException failure) {
