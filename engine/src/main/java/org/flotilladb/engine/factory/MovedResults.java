@@ -18,11 +18,14 @@ public final class MovedResults {
         boolean follows = madeOn instanceof JdbcConnection former
                 && !former.isClosed()
                 && former.getSession() instanceof SessionLocal session
-                && CatalogMirror.of(session).version()
-                        == CatalogMirror.of(H2Sessions.of(present)).version();
+                && version(session) == version(H2Sessions.of(present));
         if (follows && !result.isClosed()) {
             H2Sessions.moveResult((JdbcResultSet) result, (JdbcConnection) present);
         }
         return follows;
+    }
+
+    private static long version(SessionLocal session) {
+        return CatalogMirror.of(session).state(session).catalogVersion().number();
     }
 }

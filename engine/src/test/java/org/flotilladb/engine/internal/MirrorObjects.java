@@ -1,10 +1,20 @@
 package org.flotilladb.engine.internal;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -16,8 +26,11 @@ import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.RowIndex;
 import org.h2.engine.Database;
 import org.h2.engine.DbObject;
+import org.h2.engine.Right;
+import org.h2.engine.RightOwner;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
@@ -68,7 +81,56 @@ public final class MirrorObjects {
                 lines.add(object.getId() + ": " + definition(object));
             }
         }
+        for (RightOwner owner : database.getAllUsersAndRoles()) {
+            database.getAllTablesAndViews().stream()
+                    .filter(table -> table.getId() <= 0 || !table.isTemporary())
+                    .filter(table -> owner.isTableRightGranted(table, Right.SELECT))
+                    .forEach(table -> lines.add(owner.getName() + " may read " + table.getTraceSQL()));
+        }
+        addStaleReferences(objects, lines);
         return lines;
+    }
+
+    /** Follows all fields of the objects, and adds each reference to an object that the database has replaced. */
+    private static void addStaleReferences(List<DbObject> objects, Set<String> lines) {
+        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        seen.addAll(objects);
+        for (DbObject root :
+                objects.stream().filter(each -> !each.isTemporary()).toList()) {
+            Deque<Object> open =
+                    new ArrayDeque<>(root instanceof Schema schema ? List.of(schema.getOwner()) : partsOf(root));
+            while (!open.isEmpty()) {
+                Object part = open.remove();
+                if (!seen.add(part) || part instanceof Database || part instanceof SessionLocal) {
+                    continue;
+                }
+                if (!(part instanceof DbObject object) || object.getId() == 0 || part instanceof RowIndex) {
+                    open.addAll(partsOf(part));
+                } else if (object.getId() > 0 && !object.isTemporary()) {
+                    lines.add(root.getId() + ": refers to the former " + object.getName());
+                }
+            }
+        }
+    }
+
+    private static List<Object> partsOf(Object object) {
+        List<Object> parts = new ArrayList<>();
+        switch (object) {
+            case Object[] array -> Collections.addAll(parts, array);
+            case Collection<?> collection -> parts.addAll(collection);
+            case Map<?, ?> map -> Collections.addAll(parts, List.copyOf(map.keySet()), new ArrayList<>(map.values()));
+            default -> {
+                for (Class<?> type = object.getClass(); type != null; type = type.getSuperclass()) {
+                    for (Field field : type.getName().startsWith("org.h2.") ? type.getDeclaredFields() : new Field[0]) {
+                        if (!Modifier.isStatic(field.getModifiers()) && field.trySetAccessible()) {
+                            parts.add(assertDoesNotThrow(() -> field.get(object)));
+                        }
+                    }
+                }
+            }
+        }
+        parts.removeIf(Objects::isNull);
+        return parts;
     }
 
     private static String definition(DbObject object) {
@@ -81,6 +143,13 @@ public final class MirrorObjects {
                             sequence.getMaxValue(),
                             sequence.getCycle())
                     .toString();
+        }
+        if (object instanceof Right right) {
+            RightOwner grantee = (RightOwner) right.getGrantee();
+            Right held = right.getGrantedRole() != null
+                    ? grantee.getRightForRole(right.getGrantedRole())
+                    : grantee.getRightForObject(right.getGrantedObject());
+            return right.getCreateSQL() + (held == right ? "" : ", which the grantee lacks");
         }
         if (!(object instanceof KeySpaceTable table)) {
             return object instanceof Table view

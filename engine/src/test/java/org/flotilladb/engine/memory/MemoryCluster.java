@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
@@ -58,6 +59,7 @@ public final class MemoryCluster {
     private volatile boolean fencesHeedLocks;
     volatile Runnable commitListener = () -> {};
     volatile Runnable catalogListener = () -> {};
+    volatile Consumer<byte[]> scanListener = start -> {};
     private final AtomicReference<CommitFault> fault = new AtomicReference<>();
     private final AtomicLong commits = new AtomicLong();
     /** The admin commands received, as text. */
@@ -133,6 +135,11 @@ public final class MemoryCluster {
     /** Like {@link #beforeEachCommit}, only for the commits that change the catalog. */
     public void beforeEachCatalogChange(Runnable listener) {
         catalogListener = listener;
+    }
+
+    /** The listener gets the start of the range. */
+    public void beforeEachScan(Consumer<byte[]> listener) {
+        scanListener = listener;
     }
 
     public void failNextLock(FailureKind kind) {

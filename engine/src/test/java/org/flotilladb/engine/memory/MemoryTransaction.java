@@ -181,6 +181,7 @@ final class MemoryTransaction extends PlainTransaction {
 
     @Override
     public KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark) {
+        keySpace.cluster.scanListener.accept(start);
         long at = time();
         reads(start, end);
         NavigableMap<byte[], Version> range = keySpace.cluster.data.tailMap(start, true);

@@ -8,7 +8,9 @@ import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
@@ -55,7 +57,22 @@ public final class CatalogEdit implements AutoCloseable {
     /** Makes all later writers of some tables fill the change logs of a job; with 0, ends that. */
     void logChanges(List<Long> tables, long job) {
         fence(tables);
-        new CatalogCopy(database.id(), transaction).rowsWithJob(tables, job).forEach(transaction::put);
+        CatalogCopy catalog = new CatalogCopy(database.id(), transaction);
+        catalog.rowsWithJob(tables, job).forEach((key, value) -> write(key, catalog.get(key), value));
+    }
+
+    /** Replaces the value of a key of the catalog. A value is null if the key does not exist. */
+    void write(byte[] key, byte[] before, byte[] after) {
+        byte[] rows = CatalogKeys.catalogRows(database.id());
+        if (KeyBytes.startsWith(key, rows)) {
+            int id = (int) KeyBytes.signedAt(key, rows.length);
+            change.changesRow(id, Definition.stored(id, before), Definition.stored(id, after));
+        }
+        if (after == null) {
+            transaction.delete(key);
+        } else {
+            transaction.put(key, after);
+        }
     }
 
     /** Locks the record of a job. Later reads see everything that is committed now. */
@@ -85,7 +102,7 @@ public final class CatalogEdit implements AutoCloseable {
      * @param table the number of the table that the statement has changed or created
      */
     void adopt(DryRun run, Map<Long, TableShape> before, long table) {
-        run.writeCatalog(transaction, table);
+        run.writeCatalog(this, table);
         Map<Long, TableShape> after = TableShape.ofAll(run);
         before.forEach((number, old) -> {
             if (!after.containsKey(number)) {

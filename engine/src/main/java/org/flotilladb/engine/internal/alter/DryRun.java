@@ -222,21 +222,14 @@ final class DryRun implements AutoCloseable {
     }
 
     /** Writes the changes of the catalog to the real key space. The transaction has locked the catalog before this dry run. */
-    void writeCatalog(KeyTransaction change, long tableNumber) {
+    void writeCatalog(CatalogEdit edit, long tableNumber) {
         TreeSet<byte[]> keys = new TreeSet<>(ownSequences);
         Stream.of(
                         CatalogKeys.catalogRows(databaseId),
                         CatalogKeys.mainColumnRefused(databaseId, tableNumber),
                         CatalogKeys.keyRules(databaseId))
                 .forEach(prefix -> keys.addAll(changedKeys(prefix)));
-        for (byte[] key : keys) {
-            byte[] value = space.keys().get(key);
-            if (value == null) {
-                change.delete(key);
-            } else {
-                change.put(key, value);
-            }
-        }
+        keys.forEach(key -> edit.write(key, catalog.get(key), space.keys().get(key)));
     }
 
     @Override

@@ -33,6 +33,13 @@ public record CatalogUsers(long database, long version, Map<String, StoredUser> 
         if (known.database == database && known.version == version && !known.byName.isEmpty()) {
             return known;
         }
+        if (known.database == database
+                && !known.byName.isEmpty()
+                && CatalogDifference.between(reader, database, known.version, version)
+                        instanceof CatalogDifference difference
+                && difference.isPlain()) {
+            return new CatalogUsers(database, version, known.byName, known.drops);
+        }
         Map<String, StoredUser> users = new LinkedHashMap<>();
         byte[] prefix = CatalogKeys.catalogRows(database);
         for (KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0); rows.next(); ) {

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
 
@@ -16,6 +17,7 @@ import org.h2.message.DbException;
  * <li>While it waits, new transactions wait too. Statements of open transactions continue while others run, because the
  *     DDL statement may depend on their locks.
  * <li>If the DDL statement needs a table that open transactions have written, it steps aside until they have ended.
+ * <li>Before the mirror is renewed, its gate closes permanently. A statement then gets no pass, and moves its session.
  * </ol>
  *
  * <p>Every wait has a timeout. Thread-safe.
@@ -26,10 +28,16 @@ public final class DdlGate {
     /** A cancelled statement does not notify the gate, so waiting threads check for it at this interval. */
     private static final long LOOK_EVERY_NS = 100_000_000;
 
+    private static final long LOOK_FOR_COMMITS_NS = 1_000_000;
+
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private int running;
     private int waiting;
+    /** The sessions that connect to the mirror. */
+    private int visitors;
+
+    private volatile boolean closed;
     private boolean defining;
     /** The running DDL statement waits for transactions to end, and their statements may pass. */
     private boolean aside;
@@ -140,6 +148,7 @@ public final class DdlGate {
      * Starts a statement.
      *
      * @param checkCanceled throws when the statement was cancelled
+     * @return null if the gate is closed
      */
     public Pass enter(boolean inTransaction, Runnable checkCanceled) throws SQLException {
         lock.lock();
@@ -147,6 +156,9 @@ public final class DdlGate {
             long leftNs = TimeUnit.MILLISECONDS.toNanos(MAX_WAIT_MS);
             while (!mayEnter(inTransaction)) {
                 leftNs = await(leftNs, checkCanceled);
+            }
+            if (closed) {
+                return null;
             }
             running++;
             return new Pass(false, checkCanceled);
@@ -170,10 +182,14 @@ public final class DdlGate {
      *
      * @param timeoutMs how long to wait for running statements
      * @param checkCanceled throws when the statement was cancelled
+     * @return null if the gate is closed
      */
     public Pass define(long timeoutMs, Runnable checkCanceled) throws SQLException {
         lock.lock();
         try {
+            if (closed) {
+                return null;
+            }
             awaitAlone(timeoutMs, checkCanceled);
             return new Pass(true, checkCanceled);
         } catch (DbException e) {
@@ -197,7 +213,7 @@ public final class DdlGate {
             while ((defining || running > 0) && leftNs > 0) {
                 leftNs = changed.awaitNanos(leftNs);
             }
-            if (defining || running > 0) {
+            if (defining || running > 0 || closed) {
                 return null;
             }
             defining = true;
@@ -210,6 +226,57 @@ public final class DdlGate {
             changed.signalAll();
             lock.unlock();
         }
+    }
+
+    /** Keeps the gate from closing until {@link #endVisit}, without waiting for a DDL statement. Returns false if it is closed. */
+    public boolean visit() {
+        lock.lock();
+        try {
+            visitors += closed ? 0 : 1;
+            return !closed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void endVisit() {
+        lock.lock();
+        try {
+            visitors--;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Closes the gate as soon as no statement and no visitor is in it. It keeps no statement waiting for that. Returns whether it is closed.
+     *
+     * @param isFree asked while no statement runs
+     */
+    public boolean tryClose(long waitMs, BooleanSupplier isFree) {
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
+        lock.lock();
+        try {
+            while (!closed && (defining || running + waiting + visitors > 0 || !isFree.getAsBoolean())) {
+                long leftNs = deadlineNs - System.nanoTime();
+                if (leftNs <= 0) {
+                    return false;
+                }
+                // A commit does not pass the gate, and so does not notify it.
+                changed.awaitNanos(Math.min(leftNs, LOOK_FOR_COMMITS_NS));
+            }
+            closed = true;
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public boolean isClosed() {
+        return closed;
     }
 
     private void awaitAlone(long timeoutMs, Runnable checkCanceled) {

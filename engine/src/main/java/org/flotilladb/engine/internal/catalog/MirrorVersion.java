@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -34,12 +35,16 @@ public final class MirrorVersion {
     private final AtomicLong passes = new AtomicLong();
 
     private volatile boolean retired;
+    private volatile boolean isSound = true;
     private volatile boolean isSpoiled;
     private final Set<Long> spoiledTables = ConcurrentHashMap.newKeySet();
     /** The version of the last DDL statement on this mirror that has created or fenced a table. */
     private final Map<Long, Long> changedIn = new ConcurrentHashMap<>();
 
     private volatile long forgottenUpTo;
+
+    /** The later versions are {@linkplain CatalogDifference#isPlain plain} up to this one. */
+    private volatile long plainUpTo;
 
     /** The last result of {@link #changedTables}, so that each statement reads only the changes that are new. */
     private volatile ChangedTables known = new ChangedTables(-1, -1, Set.of());
@@ -94,9 +99,26 @@ public final class MirrorVersion {
         return retired;
     }
 
-    /** Marks the mirror as outdated: no transaction begins on it any more. */
+    /** No transaction begins on the mirror any more. */
     public void retire() {
+        isSound = false;
         retired = true;
+    }
+
+    /** Retires the mirror because the catalog has a later version. */
+    public void outdate() {
+        retired = true;
+    }
+
+    public void outdateBefore(long newest) {
+        if (number < newest) {
+            outdate();
+        }
+    }
+
+    /** Returns whether nothing speaks against the mirror but its version. */
+    public boolean isSound() {
+        return isSound;
     }
 
     /**
@@ -107,7 +129,7 @@ public final class MirrorVersion {
     public void spoil(Collection<Long> tables) {
         spoiledTables.addAll(tables);
         isSpoiled = true;
-        retired = true;
+        retire();
     }
 
     /** Returns whether the objects may differ from the catalog of this version. */
@@ -126,12 +148,15 @@ public final class MirrorVersion {
                 CatalogVersion.of(reader.peekAll(versionKey).get(0)).touchedSince(version, reader, databaseId));
     }
 
-    /** Reads the newest version before the mirror loads the catalog. */
-    public void read() {
+    /** Reads the newest version before the mirror loads the catalog, and more at the same timestamp. */
+    public <T> T read(Function<KeyTransaction, T> more) {
         long epochBefore = keySpace().catalogEpoch(true);
-        List<byte[]> found = readStored();
-        number = StoredNumber.of(found.get(0));
-        noteUpToDate(found, epochBefore);
+        return transactions.read(reader -> {
+            List<byte[]> found = reader.peekAll(versionAndAnnouncement);
+            number = StoredNumber.of(found.get(0));
+            noteUpToDate(found, epochBefore);
+            return more.apply(reader);
+        });
     }
 
     /** Takes the version of the rows that the mirror loads. The catalog may have changed since {@link #read}. */
@@ -141,10 +166,6 @@ public final class MirrorVersion {
             epoch = 0;
             number = loaded;
         }
-    }
-
-    private List<byte[]> readStored() {
-        return transactions.read(reader -> reader.peekAll(versionAndAnnouncement));
     }
 
     /**
@@ -162,7 +183,7 @@ public final class MirrorVersion {
         }
         List<byte[]> found = reader.peekAll(versionAndAnnouncement);
         if (StoredNumber.of(found.get(0)) != number) {
-            retired = true;
+            outdate();
             return false;
         }
         noteUpToDate(found, epochBefore);
@@ -252,6 +273,20 @@ public final class MirrorVersion {
             known = new ChangedTables(own, stored.number(), tables);
         }
         return tables;
+    }
+
+    /** Like {@link #changedTables}, for a statement that begins on the outdated mirror. Null if more than tables may have changed. */
+    public Set<Long> onlyChangedTables(KeyTransaction reader, long epochBefore) {
+        long from = Math.max(number, plainUpTo);
+        long to = StoredNumber.of(reader.peekAll(versionKey).get(0));
+        if (to > from) {
+            CatalogDifference difference = CatalogDifference.between(reader, databaseId, from, to);
+            if (difference == null || !difference.isPlain()) {
+                return null;
+            }
+            plainUpTo = to;
+        }
+        return isSound ? changedTables(reader, epochBefore) : null;
     }
 
     /** Returns the announcement of the DDL statement that runs now, or null. The writer has its timestamp. */

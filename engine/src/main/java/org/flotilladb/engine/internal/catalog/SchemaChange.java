@@ -9,6 +9,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.message.DbException;
@@ -51,6 +52,9 @@ public final class SchemaChange {
     private final long token = ThreadLocalRandom.current().nextLong();
     private final TreeSet<Long> tables = new TreeSet<>();
     private final TreeSet<Long> revocations = new TreeSet<>();
+    /** Null if each process must load the whole catalog. */
+    private CatalogDifference difference = new CatalogDifference();
+
     private byte[] announced;
     private byte[] guardedKey;
     private boolean isByJob;
@@ -116,6 +120,16 @@ public final class SchemaChange {
     /** Takes the place of a fence for a table that this statement has created: no other transaction knows its number. */
     public void ownsNewTable(long table) {
         tables.add(table);
+    }
+
+    /** Called for each row of the catalog that the commit writes. A definition is null if the row does not exist. */
+    public void changesRow(int id, Definition before, Definition after) {
+        difference.add(id, before, after);
+    }
+
+    /** Called in place of {@link #changesRow} if the objects change without their rows. */
+    public void changesAllObjects() {
+        difference = null;
     }
 
     /** Adds marks of {@link Revocations} to the next version. */
@@ -249,6 +263,9 @@ public final class SchemaChange {
                 ending,
                 mirror.databaseId(),
                 Stream.concat(tables.stream(), revocations.stream()).toList());
+        if (difference != null) {
+            difference.write(ending, mirror.databaseId(), before.number() + 1, !tables.isEmpty());
+        }
         if (there != null) {
             ending.delete(announcementKey());
         }

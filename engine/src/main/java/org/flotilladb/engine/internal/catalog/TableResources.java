@@ -77,11 +77,4 @@ public final class TableResources {
         statistics.forget(table);
         locks.remove(table);
     }
-
-    /**
-     * Returns whether the primary key of a table has an index of its own although its values could be the row numbers.
-     */
-    public boolean isMainColumnRefused(long table) {
-        return transactions.read(reader -> reader.get(CatalogKeys.mainColumnRefused(databaseId, table))) != null;
-    }
 }

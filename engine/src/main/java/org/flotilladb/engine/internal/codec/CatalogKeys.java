@@ -142,6 +142,11 @@ public final class CatalogKeys {
         return meta(database, 'r').addNumber(table).toBytes();
     }
 
+    /** The common prefix of the keys of {@link #mainColumnRefused}. */
+    public static byte[] refusedMainColumns(long database) {
+        return meta(database, 'x').toBytes();
+    }
+
     /** The key that exists if a table's primary key is not used as the row number, although its type would allow it. */
     public static byte[] mainColumnRefused(long database, long table) {
         return meta(database, 'x').addNumber(table).toBytes();
@@ -175,6 +180,11 @@ public final class CatalogKeys {
     /** A key of the history of the catalog. It is among the leases, because only open transactions need it. */
     public static byte[] catalogChange(long database, long slot) {
         return meta(database, 'b').add('v').addNumber(slot).toBytes();
+    }
+
+    /** A key that names the rows of the catalog which one version has changed. Only running processes need it. */
+    public static byte[] catalogDifference(long database, long slot) {
+        return meta(database, 'b').add('d').addNumber(slot).toBytes();
     }
 
     /** The key of the schedule for backups. */

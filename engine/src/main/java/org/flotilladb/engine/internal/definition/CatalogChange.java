@@ -137,7 +137,7 @@ public final class CatalogChange {
      * objects that run no code. This saves the trial for most statements of a migration.
      */
     private boolean isSimple(Definition added, Database live) {
-        for (Name name : added.mentions()) {
+        for (Name name : added.references()) {
             List<Definition> used = catalog.named(name);
             if (name.schema() != null && (used.isEmpty() || used.stream().anyMatch(this::needsNoTrial))) {
                 return false;

@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.h2.engine.DbObject;
 import org.h2.util.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,8 @@ public final class Definition {
     /** The keywords outside parentheses. */
     private final List<String> keywords;
 
+    private final List<Name> references;
+
     private volatile @Nullable Set<Name> mentions;
 
     /** @param type a constant of {@link DbObject} */
@@ -78,14 +81,16 @@ public final class Definition {
         this.type = type;
         this.sql = sql;
         List<Name> names = new ArrayList<>();
-        keywords = new ArrayList<>();
-        for (Token token : tokens()) {
+        List<String> words = new ArrayList<>();
+        List<Token> tokens = tokens();
+        for (Token token : tokens) {
             if (token.name != null) {
                 names.add(token.name);
             } else if (token.depth == 0) {
-                keywords.add(token.word);
+                words.add(StringUtils.cache(token.word));
             }
         }
+        keywords = List.copyOf(words);
         Name first = names.isEmpty() ? null : names.get(0);
         Name second = names.size() < 2 ? null : names.get(1);
         name = switch (type) {
@@ -98,6 +103,30 @@ public final class Definition {
             case DbObject.CONSTRAINT -> first;
             default -> null;
         };
+        references = references(tokens, isInSchema());
+    }
+
+    /** In an object of a schema, a name without a schema is a column or an alias, unless it calls an aggregate. */
+    private static List<Name> references(List<Token> tokens, boolean isInSchema) {
+        Set<Name> found = new LinkedHashSet<>();
+        for (int i = 0; i < tokens.size(); i++) {
+            Name name = tokens.get(i).name;
+            if (name != null && name.schema != null) {
+                found.add(name.folded());
+                found.add(new Name(null, name.schema).folded());
+            } else if (name != null
+                    && (!isInSchema
+                            || (i + 1 < tokens.size() && tokens.get(i + 1).is("(")))) {
+                found.add(name.folded());
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    /** Decodes the value of a row. Returns null if there is none. */
+    public static @Nullable Definition stored(int id, byte @Nullable [] value) {
+        CatalogRow row = value == null ? null : new CatalogRow(value);
+        return row == null ? null : new Definition(id, row.type(), row.sql());
     }
 
     public int id() {
@@ -131,7 +160,22 @@ public final class Definition {
         return name != null && name.schema != null;
     }
 
-    boolean has(String keyword) {
+    /** Whether an object has the type and the name of this definition. */
+    public boolean isNameOf(DbObject object) {
+        return object.getType() == type && (name == null || name.name.equals(object.getName()));
+    }
+
+    /** Whether this is a table with rows, or one of its indexes, constraints and triggers. */
+    public boolean belongsToTable() {
+        return isTable() || (owner != null && ownerType() == DbObject.TABLE_OR_VIEW);
+    }
+
+    /** Whether this is the sequence of an identity column. */
+    public boolean isIdentity() {
+        return type == DbObject.SEQUENCE && has("BELONGS_TO_TABLE");
+    }
+
+    public boolean has(String keyword) {
         return keywords.contains(keyword);
     }
 
@@ -160,6 +204,11 @@ public final class Definition {
         return type == DbObject.INDEX || (type == DbObject.CONSTRAINT && (has("PRIMARY") || has("UNIQUE")));
     }
 
+    /** Returns those of the {@link #mentions} that may be other objects. */
+    List<Name> references() {
+        return references;
+    }
+
     /** Returns all names and their schemas, {@linkplain Name#folded folded}. Some are columns or aliases in queries. */
     Set<Name> mentions() {
         Set<Name> known = mentions;
@@ -179,7 +228,7 @@ public final class Definition {
         return known;
     }
 
-    boolean mentions(@Nullable Name other) {
+    public boolean mentions(@Nullable Name other) {
         return other != null && mentions().contains(other.folded());
     }
 

@@ -9,11 +9,15 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.h2.engine.DbObject;
+import org.h2.table.Table;
+import org.h2.table.TableView;
 import org.jspecify.annotations.Nullable;
 
 /** The definitions of one catalog, and the dependencies that their names suggest. Not safe for use by several threads. */
@@ -21,8 +25,8 @@ public final class DefinitionSet {
     private final Map<Integer, Definition> byId = new TreeMap<>();
     private final Map<Name, List<Definition>> byFoldedName = new HashMap<>();
 
-    /** The ids of the definitions that mention a folded name. Null until a change needs it, because it costs a parse of each text. */
-    private @Nullable Map<Name, Set<Integer>> byMention;
+    /** The ids of the definitions that refer to a folded name. */
+    private final Map<Name, Set<Integer>> byReference = new HashMap<>();
 
     /** Returns the definitions in the order of their ids. */
     public Collection<Definition> all() {
@@ -43,25 +47,19 @@ public final class DefinitionSet {
                     .computeIfAbsent(name.folded(), key -> new ArrayList<>(1))
                     .add(definition);
         }
-        if (byMention != null) {
-            addMentions(byMention, definition);
+        for (Name used : definition.references()) {
+            byReference.computeIfAbsent(used, key -> new HashSet<>(2)).add(definition.id());
         }
     }
 
-    private static void addMentions(Map<Name, Set<Integer>> index, Definition definition) {
-        definition
-                .mentions()
-                .forEach(name ->
-                        index.computeIfAbsent(name, key -> new HashSet<>(2)).add(definition.id()));
-    }
-
-    private Map<Name, Set<Integer>> byMention() {
-        if (byMention == null) {
-            Map<Name, Set<Integer>> index = new HashMap<>();
-            all().forEach(each -> addMentions(index, each));
-            byMention = index;
+    /** Returns the ids of the definitions that mention another one. H2 writes the call of an aggregate without its schema. */
+    public Set<Integer> users(Definition used) {
+        Name name = used.name();
+        if (name == null) {
+            return Set.of();
         }
-        return byMention;
+        Name written = used.type() == DbObject.AGGREGATE ? new Name(null, name.name()) : name;
+        return byReference.getOrDefault(written.folded(), Set.of());
     }
 
     void remove(int id) {
@@ -71,11 +69,66 @@ public final class DefinitionSet {
             byFoldedName.computeIfPresent(
                     name.folded(), (key, same) -> same.remove(removed) && same.isEmpty() ? null : same);
         }
-        if (removed != null && byMention != null) {
-            for (Name mentioned : removed.mentions()) {
-                byMention.computeIfPresent(mentioned, (key, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
+        if (removed != null) {
+            for (Name used : removed.references()) {
+                byReference.computeIfPresent(used, (key, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
             }
         }
+    }
+
+    /**
+     * Applies changed rows, and returns the ids of all objects that must be created again. A table or domain goes with its parts. Only a
+     * check or foreign key is created again without its table, so that a change of a table does not spread to those that refer to it.
+     *
+     * @param rows null for a removed row
+     */
+    public Set<Integer> replace(Map<Integer, @Nullable Definition> rows) {
+        ArrayDeque<Definition> open = new ArrayDeque<>();
+        rows.forEach((id, next) -> {
+            Stream.of(get(id), next).filter(Objects::nonNull).forEach(open::add);
+            remove(id);
+            Optional.ofNullable(next).ifPresent(this::put);
+        });
+        Set<Integer> ids = new TreeSet<>(rows.keySet());
+        while (!open.isEmpty()) {
+            Definition each = open.remove();
+            Name owner = each.owner();
+            List<Definition> reached = new ArrayList<>();
+            users(each).forEach(id -> reached.add(byId.get(id)));
+            boolean standsAlone = each.type() == DbObject.CONSTRAINT && each.belongsToTable() && !each.isKey();
+            if (owner != null && (!standsAlone || rows.containsKey(each.id()))) {
+                reached.addAll(named(owner.folded()));
+            }
+            reached.stream().filter(other -> ids.add(other.id())).forEach(open::add);
+        }
+        return ids;
+    }
+
+    /**
+     * Returns the views among some tables that any change may concern: invalid ones, and those that were forced in as the user wrote them.
+     * Only a text that H2 has written names its dependencies.
+     */
+    public List<Definition> looseViews(List<Table> tables) {
+        List<Definition> found = new ArrayList<>();
+        for (Table table : tables) {
+            if (table instanceof TableView view
+                    && get(view.getId()) instanceof Definition stored
+                    && (view.isInvalid() || !stored.sql().endsWith(view.getQuerySQL()))) {
+                found.add(stored);
+            }
+        }
+        return found;
+    }
+
+    /** Returns the sequences that some definitions name. */
+    public List<Definition> sequencesOf(Collection<Integer> ids) {
+        return ids.stream()
+                .map(byId::get)
+                .filter(Objects::nonNull)
+                .flatMap(each -> each.references().stream())
+                .flatMap(name -> named(name).stream())
+                .filter(each -> each.type() == DbObject.SEQUENCE)
+                .toList();
     }
 
     List<Definition> named(Name folded) {
@@ -98,7 +151,7 @@ public final class DefinitionSet {
     Set<Definition> withDependencies(Collection<Definition> definitions) {
         Set<Definition> found = new LinkedHashSet<>(definitions);
         for (ArrayDeque<Definition> open = new ArrayDeque<>(found); !open.isEmpty(); ) {
-            for (Name name : open.remove().mentions()) {
+            for (Name name : open.remove().references()) {
                 named(name).stream().filter(found::add).forEach(open::add);
             }
         }
@@ -110,10 +163,7 @@ public final class DefinitionSet {
         Set<Definition> found = new LinkedHashSet<>();
         for (Collection<Definition> used = definitions; !used.isEmpty(); ) {
             Set<Integer> ids = new TreeSet<>();
-            for (Definition each : used) {
-                Name name = each.name();
-                ids.addAll(name == null ? Set.of() : byMention().getOrDefault(name.folded(), Set.of()));
-            }
+            used.forEach(each -> ids.addAll(users(each)));
             List<Definition> views = new ArrayList<>();
             for (int id : ids) {
                 Definition each = Objects.requireNonNull(byId.get(id));

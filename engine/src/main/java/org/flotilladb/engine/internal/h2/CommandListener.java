@@ -41,6 +41,7 @@ public final class CommandListener implements DatabaseEventListener {
     private final Runnable beforeEach;
     private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
     private final Consumer<Prepared> withHistory;
+    private final Consumer<Prepared> beforeDefinition;
     private final BiConsumer<SessionLocal, Boolean> afterFailedDefinition;
     private volatile boolean outOfMemory;
     /** The modification number of the catalog whose views are detached. */
@@ -50,15 +51,18 @@ public final class CommandListener implements DatabaseEventListener {
      * @param beforeEach called before each statement
      * @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null
      * @param withHistory called with each new plan that reads the past, and again when H2 may have planned more of it
+     * @param beforeDefinition called before each DDL statement, also a part of another one
      * @param afterFailedDefinition called when a DDL statement has begun and not succeeded, with whether it is a part of another one
      */
     public CommandListener(
             Runnable beforeEach,
             BiFunction<SessionLocal, Prepared, Runnable> beforeNested,
             Consumer<Prepared> withHistory,
+            Consumer<Prepared> beforeDefinition,
             BiConsumer<SessionLocal, Boolean> afterFailedDefinition) {
         this.afterFailedDefinition = afterFailedDefinition;
         this.withHistory = withHistory;
+        this.beforeDefinition = beforeDefinition;
         this.beforeEach = beforeEach;
         this.beforeNested = beforeNested;
     }
@@ -194,6 +198,7 @@ public final class CommandListener implements DatabaseEventListener {
 
     private void watchDefinition(SessionLocal session, RunningCommand running) {
         if (running.statement() instanceof DefineCommand) {
+            beforeDefinition.accept(running.statement());
             running.alsoOnEnd(() -> {
                 if (!running.hasSucceeded) {
                     afterFailedDefinition.accept(session, running.isPartOfDefinition());
@@ -247,7 +252,7 @@ public final class CommandListener implements DatabaseEventListener {
     }
 
     /** H2 keeps plans after REVOKE and CREATE TRIGGER, and the plans of views even after DROP INDEX. */
-    private static void forgetPlans(Database database) {
+    static void forgetPlans(Database database) {
         TableView.clearIndexCaches(database);
         database.getNextModificationMetaId();
     }

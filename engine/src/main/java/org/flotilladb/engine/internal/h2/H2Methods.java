@@ -10,6 +10,7 @@ enum H2Methods {
     RECOMPILE("recompileIfRequired", "command.CommandContainer"),
     INDEX_SORTS("getIndexSorts", "command.query.Select"),
     META_TABLES("fillMap", "schema.InformationSchema"),
+    OBJECTS_OF_TYPE("getMap", "engine.Database"),
     SET_COLUMNS("setColumns", "table.Table"),
     REGEXP_FLAGS("makeRegexpFlags", "expression.function.RegexpFunction"),
     ADD_TO_AGGREGATE("add", "expression.aggregate.AggregateData"),

@@ -7,6 +7,7 @@ import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.CommandListener;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
@@ -17,7 +18,6 @@ import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
 import org.flotilladb.engine.internal.result.HistoryTable;
 import org.flotilladb.engine.internal.sequence.ColumnSequences;
-import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.RowSequences;
@@ -35,7 +35,7 @@ import org.h2.util.Utils;
  * An in-memory database of H2 that shows the catalog at one version. H2 builds it from the rows of its catalog table
  * SYS, which are in the key space ({@link CatalogTable}), and writes each change of the catalog there. When the catalog
  * has a newer version, the mirror is retired: its sessions move to a new mirror at the end of their transactions.
- * {@link FlotillaDatabase} opens mirrors. Safe for many threads.
+ * A retired mirror can be {@linkplain #renew renewed}, and then counts as a new one. {@link DatabaseMirrors} decides that. Safe for many threads.
  */
 public final class CatalogMirror extends MirrorContext {
     /** The class that H2 calls for each table. Databases store this name, so it must not change. */
@@ -45,13 +45,15 @@ public final class CatalogMirror extends MirrorContext {
     private static final AtomicLong NAMES = new AtomicLong();
 
     private final FlotillaDatabase owner;
-    private final long ordinal = NAMES.incrementAndGet();
+    private volatile long ordinal = NAMES.incrementAndGet();
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
+    private final ChangedObjects changedObjects = new ChangedObjects(this);
     private final CommandListener commands = new CommandListener(
             () -> observer().statementBegins(),
             (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement),
             HistoryTable::install,
+            changedObjects::statementBegins,
             (session, isPart) -> state(session).definitionFailed(isPart));
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
@@ -59,24 +61,34 @@ public final class CatalogMirror extends MirrorContext {
     private MirrorCatalog catalog;
     private DatabaseSettings firstSettings;
 
-    /** Whether the mirror serves one DDL statement, whose thread alone uses this field. */
-    private boolean isPrivate;
+    /** Those of the URL and of the record, with which the mirror was opened. */
+    private final Map<String, String> settings;
+
+    /** Not null from the beginning of a renewal until sessions can connect again. */
+    private volatile DatabaseSettings.Local settingsBeforeRenewal;
+
+    private volatile boolean isRenewing;
+
+    /** Whether the mirror closes when its last session has left. */
+    private volatile boolean isReleased;
+
+    /** Whether the mirror serves one DDL statement. */
+    private volatile boolean isPrivate;
+
+    /** Null before an index has needed it. */
+    private volatile Integer enumKeyOffset;
 
     private CatalogMirror(FlotillaDatabase owner) {
         super(new MirrorVersion(owner.transactions(), owner.id()), owner.tableResources(), owner.lobs());
         this.owner = owner;
+        this.settings = owner.settings();
         this.h2Name = "flotilla-" + ordinal + "/" + owner.name();
     }
 
-    /**
-     * Builds a mirror of the newest catalog. The first user of a new database becomes its administrator.
-     *
-     * @param unusedValues the sequence values that older mirrors of this process have not used
-     */
-    static CatalogMirror open(FlotillaDatabase owner, SessionUser user, Map<Integer, SequenceBlock> unusedValues)
-            throws SQLException {
+    /** Builds a mirror of the newest catalog. The first user of a new database becomes its administrator. */
+    static CatalogMirror open(FlotillaDatabase owner, SessionUser user) throws SQLException {
         CatalogMirror mirror = new CatalogMirror(owner);
-        mirror.catalogVersion().read();
+        mirror.catalogVersion().read(reader -> null);
         owner.checkNotReplaced(mirror.catalogVersion().number());
         BY_NAME.put(mirror.h2Name, mirror);
         try {
@@ -90,8 +102,7 @@ public final class CatalogMirror extends MirrorContext {
                     Utils.parseBoolean(owner.settings().get("BUILTIN_ALIAS_OVERRIDE"), false, false));
             mirror.firstSettings = DatabaseSettings.of(mirror.database());
             owner.checkNotReplaced(mirror.catalogVersion().number());
-            ViewRights.enforce(mirror.database());
-            InvalidViews.nameColumns(mirror.database());
+            mirror.finishViews();
             // H2 has no setting for the storage.
             H2Sessions.setLobStorage(
                     mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
@@ -101,12 +112,80 @@ public final class CatalogMirror extends MirrorContext {
             mirror.textIndexes().verify(reader -> TextEntries.fit(mirror.keeperSession, reader));
 
             SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode(), owner.orderedValues());
-            sequences.loadAll(unusedValues);
+            sequences.load(Map.of());
+            mirror.changedObjects.clear();
             mirror.sequences = sequences;
             return mirror;
         } catch (SQLException | RuntimeException e) {
             mirror.close();
             throw e;
+        }
+    }
+
+    private void finishViews() {
+        ViewRights.enforce(database());
+        InvalidViews.nameColumns(database());
+    }
+
+    /** Returns false if {@link #renew} would fail in any case. */
+    boolean isRenewable() {
+        return catalog.canFollow()
+                && (!catalogVersion().isSpoiled() || changedObjects.areAllKnown())
+                && !temporaries.areInUse()
+                && settings.equals(owner.settings())
+                && !CaseFunctions.areMissingIn(database())
+                && !closedByH2()
+                && !isDryRun();
+    }
+
+    /**
+     * Replaces the objects that differ from the newest catalog. The gate is closed, and stays so until {@link #open()}.
+     *
+     * @return false if a new mirror must be loaded
+     */
+    boolean renew() throws SQLException {
+        // The last statements may have changed the answer.
+        if (!isRenewable()) {
+            return false;
+        }
+        ordinal = NAMES.incrementAndGet();
+        if (settingsBeforeRenewal == null) {
+            settingsBeforeRenewal = localSettings();
+        }
+        settingsBeforeRenewal.undoIn(this);
+        isRenewing = true;
+        try {
+            MirrorVersion former = catalogVersion();
+            MirrorVersion next = new MirrorVersion(transactions(), databaseId());
+            CatalogUpdate update = next.read(reader -> {
+                // The system session may use the key space from here on.
+                show(next);
+                return catalog.planUpdate(reader, former);
+            });
+            owner.checkNotReplaced(next.number());
+            if (update == null) {
+                return false;
+            }
+            textIndexes().refresh();
+            owner.statistics().load(catalog.tableNumbers(update));
+            return catalog.apply(update, () -> {
+                finishViews();
+                textIndexes().verify(reader -> TextEntries.fit(keeperSession, reader));
+                sequences.renew(update.replacedIds());
+                changedObjects.clear();
+                owner.jobs().lookForWork();
+            });
+        } finally {
+            isRenewing = false;
+            forget(database().getSystemSession());
+        }
+    }
+
+    /** Lets sessions connect after a renewal. */
+    void open() {
+        if (gate().isClosed()) {
+            settingsBeforeRenewal = null;
+            openGate();
         }
     }
 
@@ -195,6 +274,25 @@ public final class CatalogMirror extends MirrorContext {
         return firstSettings;
     }
 
+    DatabaseSettings.Local localSettings() {
+        DatabaseSettings.Local before = settingsBeforeRenewal;
+        return before != null ? before : DatabaseSettings.Local.of(this);
+    }
+
+    ChangedObjects changedObjects() {
+        return changedObjects;
+    }
+
+    @Override
+    public void changes(Table table) {
+        changedObjects.add(table.getId());
+    }
+
+    @Override
+    public boolean isMainColumnRefused(long table) {
+        return catalog.isMainColumnRefused(table);
+    }
+
     public MirrorCatalog catalog() {
         return catalog;
     }
@@ -204,8 +302,8 @@ public final class CatalogMirror extends MirrorContext {
     }
 
     @Override
-    public List<String> catalogCommits(KeyTransaction transaction) {
-        return catalog.commits(transaction);
+    public List<String> catalogCommits(KeyTransaction transaction, SchemaChange change) {
+        return catalog.commits(transaction, change);
     }
 
     public JobRegistry jobs() {
@@ -214,7 +312,7 @@ public final class CatalogMirror extends MirrorContext {
 
     /** Returns whether H2 has loaded the catalog, so that sessions of users can use the mirror. */
     boolean complete() {
-        return sequences != null;
+        return sequences != null && !isRenewing;
     }
 
     /** Returns the sequences, or null before {@link #complete}. */
@@ -244,17 +342,20 @@ public final class CatalogMirror extends MirrorContext {
 
     @Override
     public int enumKeyOffset() {
-        return EnumKeys.offset(this);
+        if (enumKeyOffset == null) {
+            enumKeyOffset = EnumKeys.offset(this);
+        }
+        return enumKeyOffset;
     }
 
     @Override
     public void publish() {
-        owner.publish(this);
+        owner.mirrors().publish(this);
     }
 
     @Override
     public RowSequences rowSequences(Table table) {
-        return new ColumnSequences(table, catalogVersion(), this::sequences);
+        return new ColumnSequences(table, this::sequences);
     }
 
     @Override
@@ -266,15 +367,32 @@ public final class CatalogMirror extends MirrorContext {
     public void left(SessionLocal session) {
         forget(session);
         if (leave() && retired()) {
-            close();
+            if (isReleased) {
+                close();
+            } else {
+                owner.mirrors().releaseUnwanted();
+            }
         }
     }
 
-    /** Closes a retired mirror without sessions. */
-    public void closeIfUnused() {
+    /** Frees the objects of a retired mirror, unless a session still needs them. Returns whether it has. */
+    boolean tryRelease() {
+        if (!tryEnd(0)) {
+            return false;
+        }
+        if (sessionCount() > 0) {
+            catalog.clear();
+        }
+        return release();
+    }
+
+    /** Closes a retired mirror as soon as it has no sessions. Returns true. */
+    boolean release() {
+        isReleased = true;
         if (sessionCount() == 0) {
             close();
         }
+        return true;
     }
 
     void close() {

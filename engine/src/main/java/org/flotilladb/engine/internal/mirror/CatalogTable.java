@@ -255,6 +255,7 @@ public final class CatalogTable extends KeySpaceTable {
 
     private void change(SessionLocal session, Row row) {
         try {
+            mirror.changedObjects().add(id(row));
             mirror.state(session).changeCatalog(session);
             catalog.rowWritten(id(row));
             // H2 reuses the last result of a query on INFORMATION_SCHEMA until this number changes.

@@ -9,6 +9,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -137,12 +138,12 @@ final class DatabaseLogins {
 
     private CatalogUsers read(long epoch) throws SQLException {
         CatalogUsers known = own;
-        CatalogMirror mirror = database.knownMirror();
+        MirrorVersion mirror = database.knownMirror() instanceof CatalogMirror shared ? shared.catalogVersion() : null;
         CatalogUsers users = database.transactions().read(reader -> {
             boolean isCurrent = mirror != null
                     && !known.byName().isEmpty()
-                    && mirror.catalogVersion().isCurrent(reader, epoch)
-                    && mirror.version() == known.version();
+                    && mirror.isCurrent(reader, epoch)
+                    && mirror.number() == known.version();
             return isCurrent ? known : CatalogUsers.read(reader, database.name(), known);
         });
         if (users.database() != database.id()) {
@@ -172,7 +173,7 @@ final class DatabaseLogins {
         byte[] firstHash = hash == null ? randomHash() : hash;
         String first = StringUtils.convertBytesToHex(firstHash);
         try {
-            database.mirror(new SessionUser(name, name, 0, first), null);
+            database.mirrors().shared(new SessionUser(name, name, 0, first));
         } catch (SQLException e) {
             if (SqlErrorConverter.kind(e) != FailureKind.CLOSED
                     || read().byName().isEmpty()) {
@@ -225,10 +226,7 @@ final class DatabaseLogins {
         if (!users.byName().containsKey(account)) {
             throw rejected();
         }
-        CatalogMirror known = database.knownMirror();
-        if (known != null && known.version() < users.version()) {
-            known.retire();
-        }
+        database.mirrors().expect(users.version());
         return new SessionUser(name, account, users.drops(account), "");
     }
 

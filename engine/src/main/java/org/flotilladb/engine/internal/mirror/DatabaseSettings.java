@@ -1,10 +1,12 @@
 package org.flotilladb.engine.internal.mirror;
 
+import java.util.ArrayList;
+import java.util.List;
+import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
-import org.h2.engine.SessionLocal;
 import org.h2.mode.DefaultNullOrdering;
 import org.h2.schema.Schema;
 import org.h2.table.Table;
@@ -48,31 +50,50 @@ public record DatabaseSettings(
         }
     }
 
-    /** Copies the settings to another mirror, and also {@code ALTER TABLE ... SET REFERENTIAL_INTEGRITY FALSE}. */
-    static void copy(CatalogMirror from, CatalogMirror to) {
-        Database old = from.database();
-        Database next = to.database();
-        if (old == null || next == null) {
-            return;
+    /**
+     * What a mirror passes to its successor.
+     *
+     * @param first the settings before any SET
+     * @param unchecked the tables after {@code ALTER TABLE ... SET REFERENTIAL_INTEGRITY FALSE}
+     */
+    record Local(DatabaseSettings kept, DatabaseSettings first, List<Name> unchecked) {
+        static Local of(CatalogMirror from) {
+            List<Name> unchecked = new ArrayList<>();
+            for (Schema schema : from.database().getAllSchemas()) {
+                for (Table table : schema.getAllTablesAndViews(null)) {
+                    if (!table.getCheckForeignKeyConstraints()) {
+                        unchecked.add(new Name(schema.getName(), table.getName()));
+                    }
+                }
+            }
+            return new Local(DatabaseSettings.of(from.database()), from.firstSettings(), unchecked);
         }
-        DatabaseSettings kept = of(old);
-        kept.applyTo(next);
-        // The next mirror may be the first that has recorded settings.
-        if (kept.mode.equals(from.firstSettings().mode) && !kept.mode.equals(to.firstSettings().mode)) {
-            next.setMode(to.firstSettings().mode);
+
+        void applyTo(CatalogMirror to) {
+            Database next = to.database();
+            kept.applyTo(next);
+            // The next mirror may be the first that has recorded settings.
+            if (kept.mode.equals(first.mode) && !kept.mode.equals(to.firstSettings().mode)) {
+                next.setMode(to.firstSettings().mode);
+            }
+            if (kept.nullOrdering == first.nullOrdering) {
+                next.setDefaultNullOrdering(to.firstSettings().nullOrdering);
+            }
+            setChecks(to, false);
         }
-        if (kept.nullOrdering == from.firstSettings().nullOrdering) {
-            next.setDefaultNullOrdering(to.firstSettings().nullOrdering);
+
+        /** Gives the mirror of these settings those of a new one. */
+        void undoIn(CatalogMirror own) {
+            first.applyTo(own.database());
+            setChecks(own, true);
         }
-        SessionLocal keeper = to.keeper();
-        for (Schema schema : old.getAllSchemas()) {
-            Schema same = next.findSchema(schema.getName());
-            for (Table table : schema.getAllTablesAndViews(null)) {
-                Table copy = table.getCheckForeignKeyConstraints() || same == null
-                        ? null
-                        : same.findTableOrView(keeper, table.getName());
-                if (copy != null) {
-                    copy.setCheckForeignKeyConstraints(keeper, false, false);
+
+        private void setChecks(CatalogMirror mirror, boolean checks) {
+            for (Name name : unchecked) {
+                Schema schema = mirror.database().findSchema(name.schema());
+                Table table = schema == null ? null : schema.findTableOrView(mirror.keeper(), name.name());
+                if (table != null) {
+                    table.setCheckForeignKeyConstraints(mirror.keeper(), checks, false);
                 }
             }
         }

@@ -26,7 +26,7 @@ final class DefinitionKeys implements StandIns.Storage {
     }
 
     /** Reads only the number, because a newer release may have written the rest. Null: no table in the key space. */
-    private static TableParameter parameter(Definition table) {
+    static TableParameter parameter(Definition table) {
         String text = table.tableParameter();
         try {
             return text == null ? null : TableParameter.parse(text);

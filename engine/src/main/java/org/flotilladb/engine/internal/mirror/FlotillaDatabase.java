@@ -24,7 +24,6 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.sequence.OrderedValues;
-import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -39,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A database that is open in this process. It opens sessions, and keeps the shared mirror: the newest {@link CatalogMirror} of
- * the catalog, which all sessions use unless a DDL statement needs a private one. Safe for many threads.
+ * A database that is open in this process. It opens sessions, and has what all mirrors of its catalog share.
+ * Safe for many threads.
  */
 public final class FlotillaDatabase implements SqlDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(FlotillaDatabase.class);
@@ -68,8 +67,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final JobRegistry jobs;
     private final DatabaseActivity activity;
     private final OrderedValues orderedValues;
-    /** The sequence values that retired mirrors have not used. The next mirror continues with them. */
-    private final Map<Integer, SequenceBlock> unusedValues = new TreeMap<>();
+    private final DatabaseMirrors mirrors = new DatabaseMirrors(this);
 
     /** The sequences from which functions or triggers have taken values. */
     private final Set<Integer> sequencesOfUserCode = ConcurrentHashMap.newKeySet();
@@ -82,8 +80,6 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     private volatile RecordedSettings recordedSettings;
 
-    private volatile CatalogMirror mirror;
-    private volatile boolean closed;
     private volatile boolean replaced;
 
     /** @param ifExists whether to fail if the database does not exist, instead of creating it */
@@ -181,7 +177,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     /** Also while it closes. */
     public boolean isClosed() {
-        return closed;
+        return mirrors.isClosed();
     }
 
     OrderedValues orderedValues() {
@@ -265,7 +261,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     @Override
     public String conflictWith(Map<String, String> url) {
-        CatalogMirror known = mirror;
+        CatalogMirror known = knownMirror();
         return known == null ? null : OpenSettings.conflict(url, settings, known.database());
     }
 
@@ -298,7 +294,11 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     /** Returns the shared mirror, or null if no session has needed one so far. */
     public CatalogMirror knownMirror() {
-        return mirror;
+        return mirrors.known();
+    }
+
+    public DatabaseMirrors mirrors() {
+        return mirrors;
     }
 
     @Override
@@ -369,57 +369,10 @@ public final class FlotillaDatabase implements SqlDatabase {
         logins.checkNotDropped(user);
     }
 
-    /**
-     * Returns the shared mirror. Replaces it first if it is retired.
-     *
-     * @param from the mirror at whose gate the caller's statement has passed, or null
-     */
-    public CatalogMirror mirror(SessionUser user, CatalogMirror from) throws SQLException {
-        CatalogMirror known = mirror;
-        if (known != null && known.closedByH2()) {
-            known.retire();
-        }
-        if (known != null && !known.retired()) {
-            return known;
-        }
-        synchronized (this) {
-            if (closed) {
-                throw new SQLException(
-                        "The database " + name + " has been closed: open another connection.",
-                        "08003",
-                        ErrorCode.DATABASE_IS_CLOSED);
-            }
-            known = mirror;
-            if (known == null || known.retired()) {
-                if (known != null && known.complete()) {
-                    unusedValues.putAll(known.sequences().takeUnused(known == from ? 1 : 0));
-                }
-                if (known != null && (known.catalog().isEmpty() || !recordedSettings.isTranslated())) {
-                    adoptLateRecord();
-                }
-                CatalogMirror newest = known == null ? openFirstMirror(user) : openMirror(user, unusedValues);
-                if (known == null && keySpace().isOfThisProcess() && IndexRebuild.runIfNeeded(newest)) {
-                    newest.close();
-                    newest = openMirror(user, unusedValues);
-                }
-                unusedValues.clear();
-                if (known != null) {
-                    copyLocalState(known, newest);
-                }
-                mirror = newest;
-                if (known != null) {
-                    known.closeIfUnused();
-                } else {
-                    statistics.opened(newest);
-                }
-            }
-            return mirror;
-        }
-    }
-
     /** Takes the settings that another process has recorded since this one has opened the empty database. */
-    private void adoptLateRecord() {
-        RecordedSettings newest = readRecord();
+    void adoptLateRecord(CatalogMirror retired) {
+        RecordedSettings newest =
+                retired.catalog().isEmpty() || !recordedSettings.isTranslated() ? readRecord() : recordedSettings;
         if (!newest.equals(recordedSettings)) {
             recordedSettings = newest;
             settings = newest.withoutNames().completing(settings);
@@ -430,9 +383,18 @@ public final class FlotillaDatabase implements SqlDatabase {
         return RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
     }
 
+    CatalogMirror openFirstMirror(SessionUser user) throws SQLException {
+        CatalogMirror first = openWithFittingCase(user);
+        if (keySpace().isOfThisProcess() && IndexRebuild.runIfNeeded(first)) {
+            first.close();
+            return openMirror(user);
+        }
+        return first;
+    }
+
     /** A database without a record gets names in lower case if some definitions need them and none suffers. */
-    private CatalogMirror openFirstMirror(SessionUser user) throws SQLException {
-        CatalogMirror first = openMirror(user, Map.of());
+    private CatalogMirror openWithFittingCase(SessionUser user) throws SQLException {
+        CatalogMirror first = openMirror(user);
         Map<String, String> before = settings;
         Set<Integer> misfits = first.catalog().misfits();
         if (!misfits.isEmpty()
@@ -440,7 +402,7 @@ public final class FlotillaDatabase implements SqlDatabase {
             settings = RecordedSettings.LOWER_CASE.completing(before);
             CatalogMirror discarded = first;
             try {
-                CatalogMirror other = openMirror(user, Map.of());
+                CatalogMirror other = openMirror(user);
                 Set<Integer> left = other.catalog().misfits();
                 if (left.size() < misfits.size() && misfits.containsAll(left)) {
                     first = other;
@@ -460,109 +422,15 @@ public final class FlotillaDatabase implements SqlDatabase {
     }
 
     /**
-     * Copies what belongs to all sessions of this process and is not in the catalog: settings and global temporary
-     * tables.
-     */
-    private static void copyLocalState(CatalogMirror known, CatalogMirror newest) throws SQLException {
-        DatabaseSettings.copy(known, newest);
-        boolean copied = false;
-        try {
-            known.temporaries().copyTo(newest);
-            copied = true;
-        } finally {
-            if (!copied) {
-                newest.retire();
-                newest.closeIfUnused();
-            }
-        }
-    }
-
-    /**
-     * Returns a shared mirror of this version of the catalog. The caller has locked the catalog, so the version cannot
-     * change.
-     */
-    public CatalogMirror mirrorAt(long version, SessionUser user) throws SQLException {
-        CatalogMirror known = mirror(user, null);
-        if (known.version() == version) {
-            return known;
-        }
-        known.retire();
-        return mirror(user, null);
-    }
-
-    /** Opens a mirror for one DDL statement. Other sessions do not use it before it is {@link #publish published}. */
-    public CatalogMirror openPrivate(SessionUser user) throws SQLException {
-        CatalogMirror known = mirror(user, null);
-        CatalogMirror own = openMirror(user, Map.of());
-        DatabaseSettings.copy(known, own);
-        own.setPrivate(true);
-        return own;
-    }
-
-    /** Lets a job or a private mirror continue the sequences where the sessions of this process have stopped, and not after their blocks. */
-    public synchronized void returnUnusedValues() {
-        CatalogMirror known = mirror;
-        if (known != null && !known.closedByH2() && !known.isPinned()) {
-            known.retire();
-            known.sequences().returnUnusedValues();
-        }
-    }
-
-    /**
-     * Called after a DDL statement on this mirror. If the statement has changed the catalog, its private mirror becomes
-     * the shared one, and the other sessions of this process move to it at their next transaction. Otherwise the
-     * private mirror is retired. Does nothing for the shared mirror.
-     */
-    public void publish(CatalogMirror own) {
-        if (own.isPrivate()) {
-            publishPrivate(own);
-        }
-    }
-
-    private synchronized void publishPrivate(CatalogMirror own) {
-        CatalogMirror known = mirror;
-        own.setPrivate(false);
-        boolean newer = known != null && known.version() < own.version();
-        if (!closed && newer && !own.retired() && canReplace(known, own)) {
-            mirror = own;
-            known.retire();
-            known.closeIfUnused();
-            return;
-        }
-        if (newer) {
-            known.retire();
-        }
-        own.sequences().returnAll();
-        own.retire();
-    }
-
-    /** Moves the state of the shared mirror to a private one. Global temporary tables can only move to a new mirror. */
-    private boolean canReplace(CatalogMirror known, CatalogMirror own) {
-        if (known.closedByH2() || known.temporaries().hasTables()) {
-            return false;
-        }
-        try {
-            unusedValues.putAll(known.sequences().takeUnused(0));
-            own.sequences().adopt(unusedValues);
-            unusedValues.clear();
-            DatabaseSettings.copy(known, own);
-            return true;
-        } catch (KeySpaceException | DbException e) {
-            // The next session opens a mirror, which continues with the unused values.
-            return false;
-        }
-    }
-
-    /**
      * Opens a mirror. Tries again if another process changes the catalog, or creates the database, at the same time.
      */
-    private CatalogMirror openMirror(SessionUser user, Map<Integer, SequenceBlock> values) throws SQLException {
+    CatalogMirror openMirror(SessionUser user) throws SQLException {
         statistics.load();
         jobs.lookForWork();
         Predicate<Exception> isTemporary =
                 ConflictBackoff.after(FailureKind.CONFLICT, FailureKind.STALE_SCHEMA, FailureKind.LOCK_TIMEOUT);
         try {
-            return ConflictBackoff.repeat(MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, values));
+            return ConflictBackoff.repeat(MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user));
         } catch (SQLException e) {
             throw SqlErrorConverter.surfaced(e);
         }
@@ -570,7 +438,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     @Override
     public Integer changedCloseDelay() {
-        CatalogMirror known = mirror;
+        CatalogMirror known = knownMirror();
         Database shown = known == null ? null : known.database();
         Setting setting = shown == null ? null : shown.findSetting("DB_CLOSE_DELAY");
         Integer now = setting == null ? closeDelay : (Integer) setting.getIntValue();
@@ -581,12 +449,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     @Override
     public void close() {
-        CatalogMirror last;
-        synchronized (this) {
-            closed = true;
-            last = mirror;
-            mirror = null;
-        }
+        CatalogMirror last = mirrors.close();
         past.close();
         activity.close();
         lobs.cleaner().close();

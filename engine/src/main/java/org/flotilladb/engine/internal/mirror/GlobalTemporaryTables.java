@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.h2.LoadedObjects;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.table.TemporaryTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -42,6 +43,22 @@ public final class GlobalTemporaryTables implements TemporaryTable.SharedTables 
     /** Returns whether such tables exist. */
     boolean hasTables() {
         return hasCreated && !TemporaryTableCopier.global(mirror.database()).isEmpty();
+    }
+
+    /** Returns whether tables exist that no newer mirror has. Another process may have given their ids to its objects. */
+    boolean areInUse() {
+        return !copied && hasTables();
+    }
+
+    /** Drops the tables before the mirror is renewed. Returns whether it has ever had any, which may have left traces. */
+    boolean dropCopied() {
+        if (!hasCreated) {
+            return false;
+        }
+        LoadedObjects.dropTemporary(mirror.database(), TemporaryTableCopier.global(mirror.database()));
+        hasCreated = false;
+        copied = false;
+        return true;
     }
 
     /**

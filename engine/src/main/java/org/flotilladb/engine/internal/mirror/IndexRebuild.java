@@ -139,6 +139,7 @@ public final class IndexRebuild {
             dropOlder(change);
             TextOrderRecord rules = mirror.textIndexes().ownRules(generation, duplicates.keySet());
             change.put(CatalogKeys.keyRules(mirror.databaseId()), rules.toBytes());
+            definition.changesAllObjects();
             definition.complete(change);
             complete = true;
         } finally {

@@ -1,8 +1,11 @@
 package org.flotilladb.engine.internal.mirror;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,9 +14,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import org.flotilladb.engine.internal.catalog.CatalogDifference;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.definition.CatalogChange;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.DefinitionLoader;
@@ -25,13 +32,16 @@ import org.flotilladb.engine.internal.earlier.DuplicateNames;
 import org.flotilladb.engine.internal.earlier.EarlierSyntax;
 import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
+import org.flotilladb.engine.internal.h2.LoadedObjects;
 import org.flotilladb.engine.internal.h2.ViewRights;
+import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.ConnectionInfo;
 import org.h2.engine.Database;
 import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
-import org.h2.engine.Setting;
+import org.h2.table.TableView;
 
 /**
  * The definitions that one mirror shows. It loads them when H2 starts, and verifies each change before its commit. Only the session
@@ -47,7 +57,7 @@ public final class MirrorCatalog {
     private final CatalogMirror mirror;
     private final DefinitionKeys keys;
     private final Consumer<Database> builtIns;
-    private final DefinitionSet definitions = new DefinitionSet();
+    private DefinitionSet definitions = new DefinitionSet();
     private final Map<Integer, UnloadedDefinition> unloaded = new ConcurrentSkipListMap<>();
     /** The definitions whose stored text has the name of another object. */
     private final Map<Integer, Definition> renamed = new ConcurrentSkipListMap<>();
@@ -55,6 +65,12 @@ public final class MirrorCatalog {
     private final Set<Integer> touchedIds = new TreeSet<>();
 
     private DefinitionLoader loader;
+
+    /** The tables of {@link CatalogKeys#mainColumnRefused}, as of the rows that were loaded last. */
+    private Set<Long> refusedMainColumns = Set.of();
+
+    /** False if the objects differ from the definitions in ways that no update would find. */
+    private volatile boolean canFollow = true;
 
     /** @param builtIns adds the objects to a database that definitions can use without defining them */
     MirrorCatalog(CatalogMirror mirror, Consumer<Database> builtIns) {
@@ -120,20 +136,40 @@ public final class MirrorCatalog {
 
     /** @param stored what the present statement of the session has read, in the order of the ids */
     void load(SessionLocal session, List<Definition> stored) {
-        mirror.catalogVersion().loads(mirror.state(session).transaction(session));
+        KeyTransaction reader = mirror.state(session).transaction(session);
+        mirror.catalogVersion().loads(reader);
+        readRefusedMainColumns(reader);
         Database database = mirror.database();
         renamed.putAll(DuplicateNames.separate(stored, keys::hasEntries));
+        List<Definition> separate = stored.stream()
+                .map(each -> renamed.getOrDefault(each.id(), each))
+                .toList();
+        separate.forEach(definitions::put);
+        loader = newLoader(database);
+        create(separate);
+        AuthenticatedUsers.enable(database);
+        canFollow = renamed.isEmpty() && !isEmpty();
+    }
+
+    private void readRefusedMainColumns(KeyTransaction reader) {
+        byte[] prefix = CatalogKeys.refusedMainColumns(mirror.databaseId());
+        refusedMainColumns = new HashSet<>();
+        for (KeyCursor refused = reader.scan(prefix, KeyBytes.after(prefix), false, 0); refused.next(); ) {
+            refusedMainColumns.add(KeyBytes.numberAt(refused.key(), prefix.length));
+        }
+    }
+
+    boolean isMainColumnRefused(long table) {
+        return refusedMainColumns.contains(table);
+    }
+
+    private void create(List<Definition> some) {
+        BitSet usedIds = LoadedObjects.usedIds(mirror.database());
+        some.forEach(each -> usedIds.set(each.id()));
         List<Definition> first = new ArrayList<>();
         List<Definition> last = new ArrayList<>();
-        for (Definition each : stored) {
-            Definition definition = renamed.getOrDefault(each.id(), each);
-            definitions.put(definition);
-            (AFTER_STAND_INS.contains(definition.type()) ? last : first).add(definition);
-            // While H2 starts, this call only marks the id as used.
-            database.updateMeta(database.getSystemSession(), new Setting(database, each.id(), ""));
-        }
-        loader = newLoader(database);
-        StandIns standIns = new StandIns(database, keys);
+        some.forEach(each -> (AFTER_STAND_INS.contains(each.type()) ? last : first).add(each));
+        StandIns standIns = new StandIns(mirror.database(), keys);
         loader.load(first).forEach((definition, reason) -> {
             if (AGAIN_AFTER_STAND_INS.contains(definition.type())) {
                 last.add(definition);
@@ -147,7 +183,6 @@ public final class MirrorCatalog {
                 unloaded.put(definition.id(), standIns.add(definition, reason));
             }
         });
-        AuthenticatedUsers.enable(database);
     }
 
     private DefinitionLoader newLoader(Database database) {
@@ -172,6 +207,74 @@ public final class MirrorCatalog {
         return loader.misfits();
     }
 
+    // ---- updates ----------------------------------------------------------------------------------------------------
+
+    boolean canFollow() {
+        return canFollow;
+    }
+
+    /** Reads what differs between the objects of a former version and the rows of the mirror's. Returns null if no update can mend that. */
+    CatalogUpdate planUpdate(KeyTransaction reader, MirrorVersion from) {
+        // Until the update is complete.
+        canFollow = false;
+        CatalogDifference difference =
+                CatalogDifference.between(reader, mirror.databaseId(), from.number(), mirror.version());
+        if (difference == null) {
+            return null;
+        }
+        CatalogUpdate update =
+                new CatalogUpdate(mirror, definitions, mirror.changedObjects().ids());
+        if (mirror.temporaries().dropCopied() || from.isSpoiled()) {
+            update.addTraces();
+        }
+        update.read(reader, difference.ids());
+        readRefusedMainColumns(reader);
+        return update.isPossible(unloaded.values()) ? update : null;
+    }
+
+    /** Returns the numbers of the tables that an update loads. */
+    List<Long> tableNumbers(CatalogUpdate update) {
+        return update.next().stream()
+                .map(DefinitionKeys::parameter)
+                .filter(Objects::nonNull)
+                .map(TableParameter::table)
+                .toList();
+    }
+
+    /**
+     * Returns false if a definition does not load. A new mirror then decides about it, with all other definitions in view.
+     *
+     * @param finish runs if all have loaded
+     */
+    boolean apply(CatalogUpdate update, Runnable finish) throws SQLException {
+        Database database = mirror.database();
+        for (Definition each : update.next()) {
+            mirror.owner().guard().check(each.sql(), database);
+        }
+        int unloadedBefore = unloaded.size();
+        touchedIds.clear();
+        update.removeObjects();
+        LoadedObjects.load(database, () -> {
+            create(update.next());
+            if (update.revokes()) {
+                TableView.recheckOwnerRights(database.getSystemSession());
+            }
+        });
+        if (unloaded.size() == unloadedBefore) {
+            finish.run();
+            canFollow = true;
+        }
+        return canFollow;
+    }
+
+    /** Frees the memory of a mirror on which no statement will run again. */
+    void clear() {
+        canFollow = false;
+        definitions = new DefinitionSet();
+        Database database = mirror.database();
+        LoadedObjects.remove(database, LoadedObjects.of(database, database.getAllSchemasNoMeta()));
+    }
+
     // ---- changes ----------------------------------------------------------------------------------------------------
 
     void rowWritten(int id) {
@@ -189,7 +292,7 @@ public final class MirrorCatalog {
 
     /** Called before the commit of a transaction that has changed the catalog. Throws if the result would not load.
      * Returns the names of the users that it drops or renames. */
-    List<String> commits(KeyTransaction transaction) {
+    List<String> commits(KeyTransaction transaction, SchemaChange version) {
         List<String> droppedUsers = new ArrayList<>();
         boolean wasEmpty = isEmpty();
         int unloadedBefore = unloaded.size();
@@ -197,15 +300,18 @@ public final class MirrorCatalog {
         renamed.keySet().removeAll(touchedIds);
         boolean hasOrphans = dropSynonymsOfDroppedSchemas(transaction);
         for (int id : touchedIds) {
-            byte[] value = transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id));
-            CatalogRow row = value == null ? null : new CatalogRow(value);
-            Definition next = row == null ? null : new Definition(id, row.type(), row.sql());
+            Definition next = Definition.stored(id, transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id)));
             UnloadedDefinition standIn = unloaded.get(id);
             if (standIn != null
                     && (next == null || !next.sql().equals(standIn.definition().sql()))) {
                 unloaded.remove(id);
             }
             countDroppedUser(transaction, definitions.get(id), next, droppedUsers);
+            version.changesRow(id, definitions.get(id), next);
+            if (definitions.get(id) instanceof Definition before) {
+                // They may still refer to the earlier object, whose name no later update knows.
+                definitions.users(before).forEach(mirror.changedObjects()::add);
+            }
             change.set(id, next);
         }
         touchedIds.clear();
@@ -217,6 +323,8 @@ public final class MirrorCatalog {
         renamed.clear();
         rewritten.addAll(change.verify(mirror.database(), this::tryToLoad));
         for (Definition each : rewritten) {
+            version.changesRow(each.id(), each, each);
+            mirror.changedObjects().add(each.id());
             transaction.put(
                     CatalogKeys.catalogRow(mirror.databaseId(), each.id()),
                     CatalogRow.encode(each.id(), each.type(), each.sql()));
@@ -226,11 +334,14 @@ public final class MirrorCatalog {
             transaction.put(CatalogKeys.settings(mirror.databaseId()), own.toBytes());
             mirror.owner().records(own);
         }
-        if (hasOrphans
+        boolean needsNewMirror = hasOrphans || unloaded.size() != unloadedBefore || change.concernsUnloaded();
+        canFollow = (canFollow || wasEmpty) && !isEmpty() && !needsNewMirror;
+        if (needsNewMirror
                 || !rewritten.isEmpty()
-                || unloaded.size() != unloadedBefore
-                || change.concernsUnloaded()
                 || change.outdatesQueries()
+                || !definitions
+                        .looseViews(mirror.database().getAllTablesAndViews())
+                        .isEmpty()
                 || ViewRights.needNewMirror(mirror.database())) {
             mirror.retire();
         }

@@ -12,6 +12,7 @@ import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.LiveStatisticsMap;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowReader;
@@ -112,6 +113,26 @@ public final class TableStatistics {
         request();
     }
 
+    /** The same for the tables that a renewed mirror loads. */
+    void load(List<Long> some) {
+        try {
+            List<byte[]> keys = some.stream().map(this::key).toList();
+            List<byte[]> found = keys.isEmpty() ? keys : database.transactions().read(reader -> reader.getAll(keys));
+            for (int i = 0; i < found.size(); i++) {
+                loaded(some.get(i), found.get(i));
+            }
+        } catch (KeySpaceException e) {
+            shouldRefresh = true;
+        }
+        request();
+    }
+
+    private void loaded(long table, byte[] value) {
+        if (StoredStatistics.of(value) instanceof StoredStatistics stored) {
+            tables.of(table).loaded(stored);
+        }
+    }
+
     /** Reads all stored statistics, and returns their tables. */
     private Set<Long> readAll() {
         byte[] prefix = CatalogKeys.allStatistics(database.id());
@@ -122,10 +143,7 @@ public final class TableStatistics {
             while (cursor.next()) {
                 long table = KeyBytes.numberAt(cursor.key(), prefix.length);
                 found.add(table);
-                StoredStatistics stored = StoredStatistics.of(cursor.value());
-                if (stored != null) {
-                    tables.of(table).loaded(stored);
-                }
+                loaded(table, cursor.value());
             }
         } finally {
             reader.rollback();
@@ -376,13 +394,15 @@ public final class TableStatistics {
 
     /** Removes the statistics of dropped tables. Earlier versions of Flotilla do not remove them with the table. */
     private void removeOrphans(CatalogMirror mirror, Set<Long> stored) {
-        Set<Long> orphans = new TreeSet<>(stored);
+        // A renewal takes tables away for a moment. It retires this version first.
+        MirrorVersion version = mirror.catalogVersion();
+        Set<Long> orphans = mirror.retired() ? new TreeSet<>() : new TreeSet<>(stored);
         tables(mirror).forEach(table -> orphans.remove(table.physicalId()));
         if (orphans.isEmpty()) {
             return;
         }
         database.transactions().run(transaction -> {
-            if (mirror.catalogVersion().isVersion(transaction.get(CatalogKeys.catalogVersion(database.id())))) {
+            if (version.isVersion(transaction.get(CatalogKeys.catalogVersion(database.id())))) {
                 orphans.forEach(table -> transaction.delete(key(table)));
             }
             return 0;

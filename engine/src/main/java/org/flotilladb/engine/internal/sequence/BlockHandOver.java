@@ -4,6 +4,7 @@ import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.h2.schema.Sequence;
 
@@ -15,11 +16,12 @@ record BlockHandOver(
         SequenceRecords records,
         SequenceSizes sizes,
         SequenceTurns turns) {
-    /** @param onlyUnused whether the mirror is in use, and only its sequences without a block receive values */
-    void load(Map<Integer, SequenceBlock> unused, boolean onlyUnused) {
+    /** Sets the sequences without a known position to their next values. Those without a block continue with the unused values. */
+    void load(Map<Integer, SequenceBlock> unused) {
         List<Sequence> sequences = records.sequences();
         sequences.removeIf(sequence -> SequenceBlocks.exhausted(sequence)
-                || (onlyUnused && (held.block(sequence.getId()) != null || !unused.containsKey(sequence.getId()))));
+                || held.block(sequence.getId()) != null
+                || (held.position(sequence.getId()) != null && !unused.containsKey(sequence.getId())));
         if (sequences.isEmpty()) {
             return;
         }
@@ -42,6 +44,29 @@ record BlockHandOver(
         }
     }
 
+    /**
+     * Lets a renewed mirror begin like a new one: without blocks. It keeps the other positions, which may be behind in any mirror. Only
+     * a function would notice that, when it takes a value without a turn.
+     */
+    void renew(Set<Integer> replacedIds) {
+        for (int id : replacedIds) {
+            held.dropped(id);
+            sizes.forget(id);
+        }
+        held.all().forEach((id, block) -> {
+            if (!SequenceBlocks.exhausted(block.sequence)) {
+                held.forget(id);
+                SequenceBlock.reportNext(block.sequence);
+            }
+        });
+        if (mirror.hasUserCode()) {
+            records.sequences().stream()
+                    .filter(each -> !each.getBelongsToTable() && !SequenceBlocks.exhausted(each))
+                    .forEach(each -> held.forget(each.getId()));
+        }
+        load(Map.of());
+    }
+
     /** Returns whether the unused values are enough for several threads until H2 reports the first one. */
     private boolean isEnoughForThreads(SequenceBlock unusedPart) {
         return SequenceSizes.isSmall(unusedPart.sequence)
@@ -54,12 +79,10 @@ record BlockHandOver(
     /**
      * Returns the unused values for the next mirror of this process. Running statements keep enough values until they
      * take the next block.
-     *
-     * @param ownPasses how many statements at the gate belong to the caller, which takes no values now
      */
-    Map<Integer, SequenceBlock> takeUnused(int ownPasses) {
+    Map<Integer, SequenceBlock> takeUnused() {
         // Statements that pass the gate later find no block, and take one.
-        boolean noStatements = mirror.gate().passed() <= ownPasses;
+        boolean noStatements = mirror.gate().passed() == 0;
         Map<Integer, SequenceBlock> unused = new HashMap<>();
         held.all().forEach((id, block) -> {
             SequenceBlock unusedPart = SequenceBlocks.exhausted(block.sequence) || block.ticket != 0 || block.isOfTurn

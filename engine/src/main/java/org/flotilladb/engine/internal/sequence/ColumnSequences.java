@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.statement.SequenceRequest.Values;
 import org.flotilladb.engine.internal.table.RowSequences;
 import org.h2.engine.SessionLocal;
@@ -22,22 +21,20 @@ import org.h2.value.ValueNull;
 public final class ColumnSequences implements RowSequences {
     private static final Turns NONE = () -> {};
 
-    /** @param modification H2's number for its definitions, which also changes within a DDL statement */
-    private record Found(long version, long modification, List<Column> identities) {}
+    /** @param modification H2's number for its definitions, which changes with and within each DDL statement */
+    private record Found(long modification, List<Column> identities) {}
 
     /** An identity column, and its value before H2 has converted the row. */
     private record Identity(Column column, Value given) {}
 
     private final Table table;
-    private final MirrorVersion catalog;
     /** Returns null until the mirror is complete. */
     private final Supplier<SequenceBlocks> sequences;
 
     private volatile Found found;
 
-    public ColumnSequences(Table table, MirrorVersion catalog, Supplier<SequenceBlocks> sequences) {
+    public ColumnSequences(Table table, Supplier<SequenceBlocks> sequences) {
         this.table = table;
-        this.catalog = catalog;
         this.sequences = sequences;
     }
 
@@ -102,15 +99,14 @@ public final class ColumnSequences implements RowSequences {
 
     private Found found() {
         Found known = found;
-        long version = catalog.number();
         long modification = table.getDatabase().getModificationMetaId();
-        if (known == null || known.version != version || known.modification != modification) {
+        if (known == null || known.modification != modification) {
             Stream.of(table.getColumns()).forEach(column -> DefaultSequenceCall.installIn(column, sequences));
             List<Column> identities = Stream.of(table.getColumns())
                     .filter(column -> column.getSequence() != null
                             && !column.getSequence().isTemporary())
                     .toList();
-            known = new Found(version, modification, identities);
+            known = new Found(modification, identities);
             found = known;
         }
         return known;

@@ -8,7 +8,9 @@ import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
 import org.flotilladb.engine.internal.h2.H2Sessions;
+import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
+import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
@@ -34,12 +36,21 @@ public final class CurrentValues {
         }
         WeakHashMap<Sequence, Value> copied = new WeakHashMap<>();
         old.forEach((sequence, value) -> {
-            Sequence same = sequences.byId(sequence.getId());
+            Sequence same = sequence.isValid() ? sameIn(to.getDatabase(), sequence, sequences) : null;
             if (same != null && same.getName().equals(sequence.getName())) {
                 copied.put(same, value);
             }
         });
         H2Sessions.setCurrentSequenceValues(to, copied);
+    }
+
+    /** A session may have used thousands. The search by id passes all of them, and is needed only after the schema was renamed. */
+    private static Sequence sameIn(Database database, Sequence former, SequenceBlocks sequences) {
+        return database.findSchema(former.getSchema().getName()) instanceof Schema schema
+                        && schema.findSequence(former.getName()) instanceof Sequence named
+                        && named.getId() == former.getId()
+                ? named
+                : sequences.byId(former.getId());
     }
 
     public static void write(SessionLocal from, RowWriter out) {

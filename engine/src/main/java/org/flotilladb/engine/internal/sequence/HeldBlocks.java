@@ -57,6 +57,11 @@ final class HeldBlocks {
         positions.remove(id);
     }
 
+    void dropped(int id) {
+        forget(id);
+        creating.remove(id);
+    }
+
     void created(int id, SchemaChange by) {
         creating.put(id, by);
     }

@@ -468,24 +468,24 @@ public final class SequenceBlocks {
 
     // ---- the beginning and the end of a mirror ----------------------------------------------------------------------
 
-    /** Sets the sequences of a new mirror to their next values. Continues with the values that older mirrors of this process have not used. */
-    public synchronized void loadAll(Map<Integer, SequenceBlock> unused) {
-        handOver.load(unused, false);
+    /** See {@link BlockHandOver#load}. */
+    public synchronized void load(Map<Integer, SequenceBlock> unused) {
+        handOver.load(unused);
     }
 
-    /** Like {@link #loadAll}, for a mirror that has taken values of some sequences. */
-    public synchronized void adopt(Map<Integer, SequenceBlock> unused) {
-        handOver.load(unused, true);
+    /** See {@link BlockHandOver#renew}. */
+    public synchronized void renew(Set<Integer> replacedIds) {
+        handOver.renew(replacedIds);
     }
 
     /** See {@link BlockHandOver#takeUnused}. */
-    public synchronized Map<Integer, SequenceBlock> takeUnused(int ownPasses) {
-        return handOver.takeUnused(ownPasses);
+    public synchronized Map<Integer, SequenceBlock> takeUnused() {
+        return handOver.takeUnused();
     }
 
     /** Like {@link #takeUnused}, but returns the values to the key space. */
     public synchronized void returnUnusedValues() {
-        handOver.takeUnused(0).values().forEach(block -> supply.returnValues(block.start, block));
+        handOver.takeUnused().values().forEach(block -> supply.returnValues(block.start, block));
     }
 
     /** See {@link BlockHandOver#returnAll}. */

@@ -41,6 +41,13 @@ final class SequenceSizes {
         this.usedByUserCode = usedByUserCode;
     }
 
+    /** Called when the id may belong to another sequence. The caller holds the lock of {@link SequenceBlocks}. */
+    void forget(int id) {
+        generations.remove(id);
+        demands.remove(id);
+        uncounted.remove(id);
+    }
+
     /** Returns whether only one thread at a time can take values. */
     boolean isScarce(Sequence sequence) {
         return isSmall(sequence) || (declaredCache(sequence) == 1 && !isUsedByUserCode(sequence));

@@ -11,6 +11,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.mirror.DatabaseMirrors;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.statement.DdlKind;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -30,7 +31,7 @@ import org.h2.message.DbException;
  *   <li>If no other statement runs on the shared mirror, and its open transactions could leave it, the DDL statement runs
  *       there. This is the fastest way, but other statements wait until it has ended. So it ends
  *       if it would have to wait for a table or to copy many rows, and continues with step 4.
- *   <li>Otherwise it runs on a private mirror, which {@link FlotillaDatabase#publish} makes the shared one at the
+ *   <li>Otherwise it runs on a private mirror, which {@link DatabaseMirrors#publish} makes the shared one at the
  *       commit.
  *   <li>The first attempt is {@link DdlStatement#isUnfenced unfenced}. If it cannot commit because the rows of its tables have
  *       changed or are locked, it is undone, and the statement continues with step 2.
@@ -126,7 +127,7 @@ final class DdlRoute {
         }
     }
 
-    /** Passes the gate of the mirror on which the statement runs. The session moves to this mirror. */
+    /** Passes the gate of the mirror on which the statement runs. The session moves to this mirror. Null if the gate has closed. */
     DdlGate.Pass enter() throws SQLException {
         statement.attemptBegins();
         boolean open = connection.isTransactionOpen();
@@ -137,8 +138,7 @@ final class DdlRoute {
                 connection.commit();
             }
             return connection
-                    .mirror()
-                    .gate()
+                    .mirrorGate()
                     .enter(connection.state().inTransaction(), connection.session()::checkCanceled);
         }
         if (statement.needsSharedMirror() || (open && kind == DdlKind.SCRIPT)) {
@@ -155,12 +155,12 @@ final class DdlRoute {
         boolean done = false;
         try {
             DdlGate.Pass pass = enterAlone(lock);
-            if (lock != null) {
+            if (lock != null && pass != null) {
                 connection.state().prepareDdl(lock);
                 statement.setRepeatable(
                         connection.mirror().isDryRun(), connection.session().getAutoCommit());
             }
-            done = true;
+            done = pass != null;
             return pass;
         } finally {
             if (!done && lock != null) {
@@ -171,13 +171,12 @@ final class DdlRoute {
 
     private DdlGate.Pass define() throws SQLException {
         SessionLocal h2 = connection.session();
-        return connection.mirror().gate().define(h2.getLockTimeout(), h2::checkCanceled);
+        return connection.mirrorGate().define(h2.getLockTimeout(), h2::checkCanceled);
     }
 
     private DdlGate.Pass enterAlone(StatementTransaction lock) throws SQLException {
-        DdlGate.Pass pass = statement.needsPrivateMirror()
-                ? null
-                : connection.mirror().gate().tryDefine(DRAIN_MS);
+        DdlGate.Pass pass =
+                statement.needsPrivateMirror() ? null : connection.mirrorGate().tryDefine(DRAIN_MS);
         if (pass != null && !connection.mirror().isPinned()) {
             statement.setMovable(lock != null);
             return pass;
@@ -193,7 +192,7 @@ final class DdlRoute {
     /** The rows get the same values, wherever the statement runs. */
     private void returnUnusedValues() {
         if (statement.namesSequences()) {
-            database.returnUnusedValues();
+            database.mirrors().returnUnusedValues();
         }
     }
 

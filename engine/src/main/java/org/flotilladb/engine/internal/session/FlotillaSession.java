@@ -103,9 +103,15 @@ public final class FlotillaSession implements MovableSession {
         try {
             visit = visit(h2Settings.remove(AS_OF), h2Settings.get("TIME ZONE"));
             this.connection = visit == null
-                    ? new MirrorConnection(database, user, h2Settings, staleness, options, activity)
+                    ? new MirrorConnection(database, user, h2Settings, staleness, options, activity, lazyResults)
                     : new MirrorConnection(
-                            visit.database(), visit.accountFor(user.name()), h2Settings, staleness, options, activity);
+                            visit.database(),
+                            visit.accountFor(user.name()),
+                            h2Settings,
+                            staleness,
+                            options,
+                            activity,
+                            lazyResults);
         } catch (SQLException | RuntimeException e) {
             try (PastDatabases.Visit unused = visit) {
                 activity.close();
@@ -187,7 +193,7 @@ public final class FlotillaSession implements MovableSession {
     public <T> T prepareKnown(String sql, SqlWork<T> work) throws SQLException {
         checkOpen();
         checkUser();
-        KnownStatements.Known known = sql == null || mirror().retired()
+        KnownStatements.Known known = sql == null || state().catalogVersion().isRetired()
                 ? null
                 : connection.statements().find(sql);
         if (known == null || known.isRestricted()) {
@@ -344,7 +350,7 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public long catalogVersion() {
-        return mirror().catalogVersion().number() + 1;
+        return state().catalogVersion().number() + 1;
     }
 
     @Override
@@ -530,15 +536,13 @@ public final class FlotillaSession implements MovableSession {
     public Savepoint setSavepoint(String name) throws SQLException {
         checkOpen();
         try {
-            if (!h2Session().getAutoCommit()) {
-                connection.statementBegins(CatalogMirror.now());
-                state().transaction(h2Session());
-            }
-            return name == null ? h2Connection().setSavepoint() : h2Connection().setSavepoint(name);
+            SqlWork<Savepoint> work = h2 -> name == null ? h2.setSavepoint() : h2.setSavepoint(name);
+            return getAutoCommit()
+                    ? work.run(h2Connection())
+                    : new StatementLoop<>(connection, runner, null, work, false).inTransaction();
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         } finally {
-            state().dropPrepared();
             state().rest(lazyResults);
         }
     }

@@ -3,16 +3,21 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.CaseFunctions;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.DatabaseMirrors.Visit;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.SessionUser;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.QueryOptions;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.CommitGate;
@@ -40,7 +45,12 @@ final class MirrorConnection {
     /** Null unless a node runs the session for a client. */
     private CommitGate gate;
 
+    private final LazyResults lazyResults;
+
     private CatalogMirror mirror;
+    /** That of the version for which the session has connected. It closes before the mirror is renewed. */
+    private DdlGate mirrorGate;
+
     private volatile JdbcConnection h2;
     private SessionLocal session;
     /** Kept here, because each statement asks for it a dozen times. */
@@ -64,7 +74,8 @@ final class MirrorConnection {
             Map<String, String> settings,
             Staleness staleness,
             QueryOptions options,
-            SessionActivity activity)
+            SessionActivity activity,
+            LazyResults lazyResults)
             throws SQLException {
         this.database = database;
         this.user = user;
@@ -72,9 +83,9 @@ final class MirrorConnection {
         this.staleness = staleness;
         this.options = options;
         this.activity = activity;
-        CatalogMirror newest = database.mirror(user, null);
-        try {
-            enter(newest, newest.connect(user, settings));
+        this.lazyResults = lazyResults;
+        try (Visit newest = database.mirrors().visit(user, true)) {
+            enter(newest.mirror(), newest.mirror().connect(user, settings));
         } catch (SQLException e) {
             throw SqlErrorConverter.surfaced(e);
         }
@@ -82,12 +93,14 @@ final class MirrorConnection {
 
     private void enter(CatalogMirror newest, JdbcConnection connection) {
         mirror = newest;
+        mirrorGate = newest.gate();
         mirror.entered();
         h2 = connection;
         session = (SessionLocal) connection.getSession();
         statements = new KnownStatements(connection, database.guard(), activity);
         state = mirror.state(session);
         state.observeWith(activity);
+        state.watchResults(lazyResults);
         state.takeStaleness(staleness);
         state.useGate(gate);
         mirror.setOptions(session, options);
@@ -108,6 +121,15 @@ final class MirrorConnection {
 
     CatalogMirror mirror() {
         return mirror;
+    }
+
+    DdlGate mirrorGate() {
+        return mirrorGate;
+    }
+
+    /** Returns whether the mirror is still what the session has connected to. */
+    boolean isOn(CatalogMirror other) {
+        return other == mirror && other.catalogVersion() == state.catalogVersion();
     }
 
     JdbcConnection h2() {
@@ -157,25 +179,30 @@ final class MirrorConnection {
     }
 
     /**
-     * Takes a timestamp, and moves to the mirror that fits it, unless a transaction is open. A mirror that was opened during the statement
-     * is new enough. Otherwise the statement would wait as long as another process runs DDL statements.
+     * Takes a timestamp unless a transaction is open, and returns whether the session must move to fit it. A mirror that was opened during
+     * the statement is new enough. Otherwise the statement would wait as long as another process runs DDL statements.
      *
      * @param began {@link CatalogMirror#now} at the start of the statement
      */
-    void statementBegins(long began) throws SQLException {
+    boolean statementBegins(long began) {
         state.statementBegins();
         if (state.inTransaction()) {
-            return;
+            return false;
         }
         state.prepare(session);
-        if (!state.current()
-                && (!mirror.isOpenedAfter(began) || mirror.catalogVersion().isSpoiled())
-                && canMove()) {
-            state.dropPrepared();
-            moveTo(database.mirror(user, mirror));
-            state.statementBegins();
-            state.prepare(session);
-        }
+        return !state.current()
+                && (!mirror.isOpenedAfter(began) || state.catalogVersion().isSpoiled())
+                && canMove();
+    }
+
+    /** Returns whether a statement means the same on this mirror as on one that fits its timestamp. */
+    boolean isUnaffected(StatementDescription statement) {
+        // A new table could hide one of the search path, or a temporary one.
+        return session.getSchemaSearchPath() == null
+                && statement.tables().stream().allMatch(KeySpaceTable.class::isInstance)
+                && state.areUnaffected(statement.tables().stream()
+                        .map(table -> ((KeySpaceTable) table).physicalId())
+                        .toList());
     }
 
     /**
@@ -257,13 +284,14 @@ final class MirrorConnection {
         transactionEnded();
         state.abandon();
         mirror.retire();
-        CatalogMirror newest = database.mirror(user, null);
         CatalogMirror oldMirror = mirror;
-        database.checkNotDropped(user);
         JdbcConnection old = h2;
         SessionLocal oldSession = session;
-        enter(newest, newest.connect(user, settings));
-        copySession(oldSession, session, mirror);
+        try (Visit newest = database.mirrors().visit(user, true)) {
+            database.checkNotDropped(user);
+            enter(newest.mirror(), newest.mirror().connect(user, settings));
+            copySession(oldSession, session, mirror);
+        }
         leave(oldMirror, old, oldSession);
         if (lost) {
             throw new SQLException(
@@ -279,7 +307,7 @@ final class MirrorConnection {
             database.checkNotDropped(user);
             if (!isTransactionOpen() && canMove()) {
                 // The statement has failed, which has retired the mirror.
-                moveTo(database.mirror(user, null));
+                moveToShared(true);
             }
         }
     }
@@ -302,25 +330,44 @@ final class MirrorConnection {
         return !usesTemporaries && state.isMovable(session);
     }
 
-    /**
-     * Moves the open transaction to the shared mirror if a DDL statement has spoiled its own. The session has passed the gate.
-     *
-     * @return whether it has moved
-     */
-    boolean leaveSpoiledMirror() throws SQLException {
+    /** Returns whether a DDL statement has spoiled the mirror of an open transaction that can leave it. */
+    boolean hasSpoiledTransaction() {
         if (CaseFunctions.areMissingIn(session.getDatabase())) {
             // The application has changed its default locale.
-            mirror.catalogVersion().spoil(List.of());
+            state.catalogVersion().spoil(List.of());
         }
-        if (!mirror.catalogVersion().isSpoiled()
-                || mirror.closedByH2()
-                || !keepsMirror()
-                || !isTransactionMovable()
-                || !TemporaryTableCopier.canCopy(session.getLocalTempTables())) {
-            return false;
+        return state.catalogVersion().isSpoiled()
+                && !mirror.closedByH2()
+                && keepsMirror()
+                && isTransactionMovable()
+                && TemporaryTableCopier.canCopy(session.getLocalTempTables());
+    }
+
+    /** Moves the session and its transaction if the gate of its mirror has closed. */
+    void leaveEndedMirror() throws SQLException {
+        if (!mirrorGate.isClosed()) {
+            return;
         }
-        CatalogMirror newest = database.mirror(user, mirror);
-        database.checkNotDropped(user);
+        reconnectIfClosed();
+        if (!keepsMirror()) {
+            state.startOver(session);
+            moveToShared(true);
+        } else if (!moveTransaction()) {
+            rollback();
+            throw new KeySpaceException(
+                    FailureKind.STALE_SCHEMA, "the catalog has changed too often since this transaction began");
+        }
+    }
+
+    /** Moves the open transaction to the shared mirror. Returns false if it has to stay. */
+    boolean moveTransaction() throws SQLException {
+        try (Visit newest = database.mirrors().visit(user, true)) {
+            return moveTransactionTo(newest.mirror());
+        }
+    }
+
+    private boolean moveTransactionTo(CatalogMirror newest) throws SQLException {
+        checkSameUser(newest);
         JdbcConnection next = connect(newest);
         SessionLocal nextSession = (SessionLocal) next.getSession();
         boolean hasMoved = false;
@@ -336,7 +383,6 @@ final class MirrorConnection {
             }
         }
         if (hasMoved) {
-
             switchTo(newest, next);
         }
         return hasMoved;
@@ -344,30 +390,54 @@ final class MirrorConnection {
 
     /** Moves to a mirror of this version of the catalog. The caller has locked the catalog. */
     void moveToVersion(long version) throws SQLException {
-        if (mirror.retired() || mirror.version() != version) {
-            moveTo(database.mirrorAt(version, user));
+        if (state.catalogVersion().isRetired() || state.catalogVersion().number() != version) {
+            database.mirrors().expect(version);
+            moveToShared(true);
         }
+    }
+
+    /**
+     * Moves to the shared mirror, outside of a transaction and without a pass of the gate. Returns whether the session has moved.
+     *
+     * @param waits false to stay while the whole catalog loads
+     */
+    boolean moveToShared(boolean waits) throws SQLException {
+        SessionLocal before = session;
+        state.dropPrepared();
+        try (Visit newest = database.mirrors().visit(user, waits)) {
+            if (newest != null) {
+                moveTo(newest.mirror());
+            }
+        }
+        return session != before;
     }
 
     /** Moves to a new mirror that no other session uses. */
     void moveToPrivateMirror() throws SQLException {
-        CatalogMirror own = database.openPrivate(user);
+        CatalogMirror own = database.mirrors().openPrivate(user);
         try {
             moveTo(own);
         } finally {
-            if (mirror != own) {
-                own.retire();
-                own.closeIfUnused();
+            if (!isOn(own)) {
+                database.mirrors().publish(own);
             }
+        }
+    }
+
+    /** A renewal replaces the object of a dropped user, also if another one has the name now. */
+    private void checkSameUser(CatalogMirror newest) throws SQLException {
+        if (!session.getUser().isValid()
+                || newest.database().findUser(session.getUser().getName()) != session.getUser()) {
+            database.checkNotDropped(user);
         }
     }
 
     /** Moves to another mirror. An administrator stays if its temporary tables do not fit its catalog. */
     private void moveTo(CatalogMirror newest) throws SQLException {
-        if (newest == mirror) {
+        if (isOn(newest)) {
             return;
         }
-        database.checkNotDropped(user);
+        checkSameUser(newest);
         JdbcConnection next = connect(newest);
         boolean fits = copyTemporaryTables(session, (SessionLocal) next.getSession());
         if (!fits) {

@@ -353,8 +353,8 @@ final class StatementLoop<T> {
         state().dropPrepared();
         state().pass().passes(null, null);
         connection.statementEnded();
-        if (route != null) {
-            database.publish(mirror());
+        if (route != null && connection.isOn(mirror())) {
+            database.mirrors().publish(mirror());
         }
         attempt.pass.leave();
         if (attempt.early != null) {
@@ -429,19 +429,15 @@ final class StatementLoop<T> {
     /** Passes the gate of the current mirror, or of the one that the route of a DDL statement selects. */
     private DdlGate.Pass enterGate() throws SQLException {
         try {
-            while (true) {
+            for (boolean mayMove = true; ; ) {
+                connection.leaveEndedMirror();
                 DdlGate.Pass pass = route != null
                         ? route.enter()
-                        : mirror().gate().enter(state().inTransaction(), h2()::checkCanceled);
-                boolean stays = false;
-                try {
-                    stays = !connection.leaveSpoiledMirror();
-                } finally {
-                    if (!stays) {
-                        pass.leave();
-                    }
-                }
-                if (stays) {
+                        : connection.mirrorGate().enter(state().inTransaction(), h2()::checkCanceled);
+                if (pass != null && mayMove && connection.hasSpoiledTransaction()) {
+                    pass.leave();
+                    mayMove = connection.moveTransaction();
+                } else if (pass != null) {
                     state().pass().passes(pass, route == null ? null : route.statement());
                     return pass;
                 }
@@ -461,18 +457,53 @@ final class StatementLoop<T> {
         }
     }
 
-    /** Moves to the newest mirror if no transaction is open. A DDL statement may run there, so the session passes its gate, too. */
+    /**
+     * Moves to the newest mirror if no transaction is open. The session leaves the gate for that, so that its own mirror can be renewed. If
+     * the whole catalog has to load, a statement on unchanged tables stays.
+     */
     private void enterNewestMirror(Attempt attempt) throws SQLException {
         releaseMirror();
         long began = CatalogMirror.now();
-        CatalogMirror entered = mirror();
-        connection.statementBegins(began);
-        while (mirror() != entered) {
+        boolean waits = !mayLag(attempt);
+        boolean hasMoved = true;
+        while (connection.statementBegins(began)) {
+            if (!hasMoved && (waits || connection.isUnaffected(described().description()))) {
+                return;
+            }
+            waits |= !hasMoved;
             state().dropPrepared();
             attempt.pass.leave();
+            hasMoved = connection.moveToShared(waits);
             attempt.pass = enterGate();
-            entered = mirror();
-            connection.statementBegins(began);
+        }
+    }
+
+    /** A transaction that keeps its mirror must begin on the newest one, because its later statements may use any table. */
+    private boolean mayLag(Attempt attempt) {
+        return failures == 0
+                && route == null
+                && description.usesOnlyItsTables()
+                && state().catalogVersion().isSound()
+                && (attempt.single
+                        || onlyPrepares
+                        || (description.onlyReads()
+                                && TransactionModes.readsCommitted(h2())
+                                && !h2().isLazyQueryExecution()
+                                && !TransactionModes.hasSavepoints(h2())));
+    }
+
+    /** Begins a transaction on the newest mirror, unless one keeps the session where it is. */
+    T inTransaction() throws SQLException {
+        describe();
+        Attempt attempt = new Attempt(false, state());
+        attempt.pass = enterGate();
+        try {
+            enterNewestMirror(attempt);
+            attempt.knowsCatalog = true;
+            state().transaction(h2());
+            return work.run(connection.h2());
+        } finally {
+            end(attempt);
         }
     }
 

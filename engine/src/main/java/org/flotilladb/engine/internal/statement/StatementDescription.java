@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.statement;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.h2.table.Table;
@@ -73,6 +74,8 @@ public record StatementDescription(
         /** It calls a function for the past. That may run twice, but takes too long for a read of the newest versions. */
         READS_HISTORY,
         SHOWS_SEQUENCES,
+        /** It calls a function that may look up an object by a value. */
+        SEARCHES_CATALOG,
         /** One INSERT that fails if a row exists. */
         ONLY_INSERTS,
         /** One MERGE ... USING whose queries neither lock nor write. */
@@ -160,6 +163,19 @@ public record StatementDescription(
             }
         }
         return false;
+    }
+
+    /** Returns whether the statement reads or changes the rows of {@link #tables}, and uses nothing else that a table could change. */
+    public boolean usesOnlyItsTables() {
+        return (kind == Kind.QUERY || changesRows())
+                && !tables.isEmpty()
+                && !runsCode()
+                && Stream.of(
+                                Trait.SEARCHES_CATALOG,
+                                Trait.CALLS_ADMIN_FUNCTION,
+                                Trait.READS_ADMIN_TABLE,
+                                Trait.READS_HISTORY)
+                        .noneMatch(this::has);
     }
 
     /** Returns whether the text is one INSERT, MERGE, UPDATE or DELETE. */

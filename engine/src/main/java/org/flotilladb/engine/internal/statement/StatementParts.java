@@ -18,7 +18,10 @@ import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
 import org.h2.expression.SequenceValue;
+import org.h2.expression.function.DBObjectFunction;
 import org.h2.expression.function.table.TableFunction;
+import org.h2.mode.FunctionsPostgreSQL;
+import org.h2.mode.Regclass;
 import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
@@ -80,6 +83,7 @@ final class StatementParts {
             }
             case Table table -> addTable(table);
             case TableFilter _ -> filters++;
+            case DBObjectFunction _, Regclass _, FunctionsPostgreSQL _ -> traits.add(Trait.SEARCHES_CATALOG);
             case Query query -> {
                 queries++;
                 if (query.getForUpdate() != null) {
@@ -166,6 +170,7 @@ final class StatementParts {
             return;
         }
         // NEXTVAL('name') finds its sequence only when it runs. The text may have a schema and quotes.
+        traits.add(Trait.SEARCHES_CATALOG);
         Expression argument = call.getSubexpression(call.getSubexpressionCount() - 1);
         String text = argument.isConstant() ? argument.getValue(session).getString() : null;
         StatementText name = text == null ? null : new StatementText(text, session.getMode());

@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.Arrays;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.function.BiConsumer;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyCodec;
@@ -30,7 +32,9 @@ import org.h2.value.ValueNull;
  */
 public final class ForeignKeyLocks implements InsertChecks.Parents {
     private final KeySpaceTable table;
-    private final ConcurrentHashMap<ConstraintReferential, KeyCodec> codecs = new ConcurrentHashMap<>();
+
+    /** By the identity of the columns. Constraints are equal if they have one id, and H2 uses an id again. */
+    private final Map<IndexColumn[], KeyCodec> codecs = Collections.synchronizedMap(new WeakHashMap<>());
 
     ForeignKeyLocks(KeySpaceTable table) {
         this.table = table;
@@ -182,8 +186,8 @@ public final class ForeignKeyLocks implements InsertChecks.Parents {
     private byte[] key(SessionLocal session, KeySpaceTable parent, ConstraintReferential reference, Value[] values) {
         IndexColumn[] referenced = reference.getRefColumns();
         KeyCodec codec = codecs.computeIfAbsent(
-                reference,
-                r -> new KeyCodec(r.getRefColumns(), parent.getCompareMode(), parent.mirror()::enumKeyOffset));
+                referenced,
+                columns -> new KeyCodec(columns.clone(), parent.getCompareMode(), parent.mirror()::enumKeyOffset));
         KeyBytes key = new KeyBytes(CatalogKeys.references(parent.mirror().databaseId(), parent.physicalId()));
         for (int i = 0; i < referenced.length; i++) {
             key.addNumber(referenced[i].column.getColumnId());

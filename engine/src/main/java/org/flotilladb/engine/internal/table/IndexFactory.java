@@ -116,7 +116,7 @@ public final class IndexFactory {
      */
     private boolean canHaveMainColumn(SessionLocal session) {
         if (h2.isStarting()) {
-            return table.getId() == 0 || !table.mirror().tableResources().isMainColumnRefused(table.physicalId());
+            return table.getId() == 0 || !table.mirror().isMainColumnRefused(table.physicalId());
         }
         boolean isPossible = table.mirror().observer().allowsMainColumn()
                 && !table.rowIndex().find(session, null, null, false).next();

@@ -24,7 +24,7 @@ import org.h2.table.Table;
  * threads.
  */
 public abstract class MirrorContext implements SessionMirror {
-    private final MirrorVersion catalogVersion;
+    private volatile MirrorVersion catalogVersion;
     private final TableResources tableResources;
     private final LobStorage lobs;
     private final ConcurrentHashMap<SessionLocal, SessionState> states = new ConcurrentHashMap<>();
@@ -34,7 +34,7 @@ public abstract class MirrorContext implements SessionMirror {
     private final ConcurrentLinkedQueue<SavepointPositions> unusedMarks = new ConcurrentLinkedQueue<>();
 
     private final AtomicInteger userSessions = new AtomicInteger();
-    private final DdlGate gate = new DdlGate();
+    private volatile DdlGate gate = new DdlGate();
     private final TextIndexes textIndexes;
     private volatile Database database;
     private volatile TransactionEndHook anchor;
@@ -63,6 +63,12 @@ public abstract class MirrorContext implements SessionMirror {
     /** Returns what the keys of an index add to the number that an ENUM value has in this process. */
     public abstract int enumKeyOffset();
 
+    /** Returns whether the primary key of a table that is loading has an index of its own, although it could be the row number. */
+    public abstract boolean isMainColumnRefused(long table);
+
+    /** Called before H2 changes a table in a DDL statement. */
+    public abstract void changes(Table table);
+
     // ---- the catalog ------------------------------------------------------------------------------------------------
 
     public MirrorVersion catalogVersion() {
@@ -74,11 +80,31 @@ public abstract class MirrorContext implements SessionMirror {
     }
 
     public boolean retired() {
-        return catalogVersion.isRetired();
+        return catalogVersion.isRetired() || gate.isClosed();
     }
 
     public void retire() {
         catalogVersion.retire();
+    }
+
+    /** Closes the gate of a retired mirror if all its sessions can do without its objects. Returns whether it is closed. */
+    public boolean tryEnd(long waitMs) {
+        return gate.tryClose(
+                waitMs,
+                () -> states.entrySet().stream()
+                        .noneMatch(each -> each.getValue().needsObjects(each.getKey())));
+    }
+
+    /** Called while the gate is closed. The sessions of users keep the version for which they have connected. */
+    protected void show(MirrorVersion next) {
+        catalogVersion = next;
+        userCode = null;
+        forget(database.getSystemSession());
+        forget(keeper());
+    }
+
+    protected void openGate() {
+        gate = new DdlGate();
     }
 
     public KeySpace keySpace() {

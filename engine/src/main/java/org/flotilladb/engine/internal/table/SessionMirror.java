@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.schema.Sequence;
 import org.h2.table.Table;
@@ -17,7 +18,7 @@ public interface SessionMirror {
      * Called before the commit of a transaction that has changed the catalog. If the new catalog would not load, rolls the
      * transaction back and throws a {@code KeySpaceException}.
      */
-    List<String> catalogCommits(KeyTransaction transaction);
+    List<String> catalogCommits(KeyTransaction transaction, SchemaChange change);
 
     /**
      * Sets a sequence back to {@code from} if it is still at {@code to}.

@@ -8,7 +8,9 @@ import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
+import org.flotilladb.engine.internal.h2.LoadedObjects;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -32,6 +34,8 @@ public final class SessionState extends SessionTransaction {
 
     /** Whether the open transaction could not move to another mirror after its last statement. */
     private volatile boolean pinsMirror;
+
+    private volatile BooleanSupplier hasLazyResults = () -> false;
 
     SessionState(SessionMirror mirror, MirrorVersion catalog, SavepointPositions marks, TableNumbers numbers) {
         super(catalog, marks, numbers);
@@ -93,6 +97,23 @@ public final class SessionState extends SessionTransaction {
 
     public void setPinsMirror(boolean pins) {
         pinsMirror = pins;
+    }
+
+    /** @param isReading whether a result of the session still reads its rows. Any thread asks it */
+    public void watchResults(BooleanSupplier isReading) {
+        hasLazyResults = isReading;
+    }
+
+    /**
+     * Returns whether the session would lose something if it had to leave the objects of its mirror now. Can be called by any thread while
+     * no statement runs there.
+     */
+    boolean needsObjects(SessionLocal session) {
+        return (inTransaction()
+                        ? pinsMirror || readsSnapshot() || !isMovable(session)
+                        : session.hasPendingTransaction())
+                || hasLazyResults.getAsBoolean()
+                || LoadedObjects.areHeldBy(session);
     }
 
     /** Like {@link #takeTransaction}, with the locks of its tables. */
@@ -212,8 +233,8 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
-    protected List<String> catalogCommits(StatementTransaction transaction) {
-        return mirror.catalogCommits(transaction);
+    protected List<String> catalogCommits(StatementTransaction transaction, SchemaChange change) {
+        return mirror.catalogCommits(transaction, change);
     }
 
     @Override

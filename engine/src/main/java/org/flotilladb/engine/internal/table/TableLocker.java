@@ -51,6 +51,9 @@ final class TableLocker {
             // A mirror that loads the catalog changes no table, and must not wait for sessions of other mirrors.
             return false;
         }
+        if (lockType == Table.EXCLUSIVE_LOCK && !isCatalog()) {
+            mirror.changes(table);
+        }
         if (lock.heldExclusivelyBy(session)) {
             return true;
         }
@@ -140,6 +143,7 @@ final class TableLocker {
         if (isCatalog() || h2.isStarting()) {
             return;
         }
+        mirror.changes(table);
         checkNoJob(session);
         try {
             mirror.state(session).fence(session, table);

@@ -61,6 +61,13 @@ public final class TextIndexes {
         return generation();
     }
 
+    /** Called before a mirror loads more indexes. Another process may have recorded its order with the first one. */
+    public synchronized void refresh() {
+        if (order != null) {
+            load(mode);
+        }
+    }
+
     private void load(CompareMode present) {
         rules = TextOrderRecord.of(mirror.transactions().read(reader -> reader.get(recordKey())));
         order = TextOrder.of(present);

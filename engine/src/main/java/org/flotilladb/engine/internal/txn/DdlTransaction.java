@@ -41,7 +41,7 @@ final class DdlTransaction {
     /** Throws if the mirror does not show the version that the transaction has locked. */
     DdlTransaction(MirrorVersion catalogVersion, TableNumbers tableNumbers, long lockedVersion) {
         if (lockedVersion != catalogVersion.number()) {
-            catalogVersion.retire();
+            catalogVersion.outdate();
             throw new KeySpaceException(
                     FailureKind.STALE_SCHEMA,
                     "the catalog has version " + lockedVersion + ", but this session uses version "

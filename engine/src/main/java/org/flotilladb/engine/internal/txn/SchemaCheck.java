@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.txn;
 
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -89,6 +90,12 @@ public final class SchemaCheck {
     /** Returns whether the mirror is as new as the timestamp of a transaction. */
     boolean isMirrorCurrent(StatementTransaction transaction) {
         return catalogVersion.isCurrent(transaction, epochBefore);
+    }
+
+    /** Returns whether all changes between the mirror and the timestamp of a transaction concern other tables. */
+    boolean areUnaffected(List<Long> tables, StatementTransaction transaction) {
+        Set<Long> others = catalogVersion.onlyChangedTables(transaction, epochBefore);
+        return others != null && tables.stream().noneMatch(others::contains);
     }
 
     /**

@@ -156,10 +156,15 @@ public abstract class SessionTransaction {
 
     /** Called before the commit of a change of the catalog. Throws if the new catalog would not load.
      * Returns the names of the users that it drops. */
-    protected abstract List<String> catalogCommits(StatementTransaction transaction);
+    protected abstract List<String> catalogCommits(StatementTransaction transaction, SchemaChange change);
 
     /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
     protected abstract void publishMirror();
+
+    /** Returns the version for which the session has connected. The mirror may have been renewed since. */
+    public MirrorVersion catalogVersion() {
+        return catalogVersion;
+    }
 
     public SavepointPositions marks() {
         return marks;
@@ -418,6 +423,11 @@ public abstract class SessionTransaction {
     /** Returns whether the mirror is as new as the timestamp of the prepared transaction. */
     public boolean current() {
         return schema.isMirrorCurrent(keys());
+    }
+
+    /** Returns whether the prepared transaction may use these tables, although the mirror is not {@link #current}. */
+    public boolean areUnaffected(List<Long> tables) {
+        return schema.areUnaffected(tables, keys());
     }
 
     /** See {@link SchemaCheck#checkRights}. */
@@ -733,6 +743,10 @@ public abstract class SessionTransaction {
         return catalog == null && !session.isLazyQueryExecution() && !H2Sessions.hasWrittenTemporaryTable(session);
     }
 
+    protected boolean readsSnapshot() {
+        return reads == Reads.SNAPSHOT;
+    }
+
     /**
      * Continues the open transaction of a session on another mirror, between two of its statements.
      *
@@ -855,7 +869,7 @@ public abstract class SessionTransaction {
         List<String> droppedUsers;
         boolean isPrepared = false;
         try {
-            droppedUsers = catalogCommits(ending);
+            droppedUsers = catalogCommits(ending, ddl.change());
             if (!ddl.deferred().isEmpty()) {
                 ddl.deferred()
                         .raise(Objects.requireNonNull(pass.ddl()), ddl.change(), ending, session.getLockTimeout());

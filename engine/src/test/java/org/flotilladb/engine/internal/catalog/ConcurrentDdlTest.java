@@ -402,7 +402,7 @@ public class ConcurrentDdlTest {
     }
 
     @Test
-    void mirrorsOfDdlStatementsAreClosedWhenNoSessionUsesThem() throws Exception {
+    void ddlStatementsBesideQueriesTakeTurnsOnTwoMirrors() throws Exception {
         List<CatalogMirror> used = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             reportRuns = new CountDownLatch(1);
@@ -413,12 +413,10 @@ public class ConcurrentDdlTest {
             endReport();
             check(other, "SELECT COUNT(*) FROM X" + i, "0");
         }
-        SqlSession last = fixture.session(process);
-        CatalogMirror newest = mirror(last);
-        fixture.closeSessionsExcept(last);
-        for (CatalogMirror mirror : used) {
-            assertEquals(mirror != newest, mirror.closedByH2());
-        }
+        assertEquals(2, used.stream().distinct().count());
+        fixture.closeSessionsExcept(null);
+        process.close();
+        assertTrue(used.stream().allMatch(CatalogMirror::closedByH2));
     }
 
     @Test

@@ -203,15 +203,15 @@ public class SpoiledMirrorTest {
             })
     void statementThatIsRejectedForItsNameCostsNoMirror(String statement) throws SQLException {
         run(migration, "CREATE INDEX i ON t(status)", "ALTER TABLE t ADD CONSTRAINT k CHECK (id > 0)");
-        Object mirror = process.knownMirror();
+        Object mirror = process.knownMirror().catalogVersion();
 
         fails(migration, statement);
 
         MirrorObjects.assertFresh(sql, migration);
-        assertSame(mirror, process.knownMirror());
+        assertSame(mirror, process.knownMirror().catalogVersion());
         reject();
         MirrorObjects.assertFresh(sql, migration);
-        assertNotSame(mirror, process.knownMirror());
+        assertNotSame(mirror, process.knownMirror().catalogVersion());
     }
 
     @Test

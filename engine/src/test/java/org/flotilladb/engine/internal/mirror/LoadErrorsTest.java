@@ -38,7 +38,7 @@ public class LoadErrorsTest {
         SqlSession first = fixture.session();
         run(first, "CREATE TABLE T(ID INT PRIMARY KEY)", "INSERT INTO T VALUES (1)");
         AtomicBoolean fails = new AtomicBoolean(true);
-        KeySpace failing = failing(fixture.cluster.process(), CatalogKeys.mainColumnRefused(1, 1), fails);
+        KeySpace failing = failing(fixture.cluster.process(), CatalogKeys.refusedMainColumns(1), fails);
         try (SqlDatabase database = SqlDatabases.open(failing, "main", Map.of())) {
             SQLException e = assertThrows(SQLException.class, () -> fixture.session(database));
             assertEquals("08006", e.getSQLState(), e::toString);
@@ -62,14 +62,14 @@ public class LoadErrorsTest {
         check(fixture.session(), "SELECT ID FROM T", "1");
     }
 
-    /** A key space in which reads of one key fail. */
+    /** A key space in which scans from one key fail. */
     private static KeySpace failing(KeySpace keySpace, byte[] key, AtomicBoolean fails) {
         return delegate(KeySpace.class, keySpace, (proxy, method, arguments) -> {
             Object result = method.invoke(keySpace, arguments);
             return !(result instanceof StatementTransaction transaction)
                     ? result
                     : delegate(StatementTransaction.class, transaction, (inner, call, given) -> {
-                        if (call.getName().equals("get") && fails.get() && Arrays.equals((byte[]) given[0], key)) {
+                        if (call.getName().equals("scan") && fails.get() && Arrays.equals((byte[]) given[0], key)) {
                             throw new KeySpaceException(FailureKind.UNAVAILABLE, "no answer");
                         }
                         return call.invoke(transaction, given);

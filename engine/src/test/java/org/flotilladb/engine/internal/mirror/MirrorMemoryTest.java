@@ -40,15 +40,15 @@ class MirrorMemoryTest {
         return new WeakReference<>(((FlotillaSession) session).h2Session().getDatabase());
     }
 
-    private static void assertCollected(List<WeakReference<Database>> databases) {
-        for (int i = 0; i < MAX_COLLECTIONS && reachable(databases) > 0; i++) {
+    private static void assertCollected(List<? extends WeakReference<?>> objects) {
+        for (int i = 0; i < MAX_COLLECTIONS && reachable(objects) > 0; i++) {
             System.gc();
         }
-        assertEquals(0, reachable(databases), "H2 databases that are still reachable, of " + databases.size());
+        assertEquals(0, reachable(objects), "objects that are still reachable, of " + objects.size());
     }
 
-    private static long reachable(List<WeakReference<Database>> databases) {
-        return databases.stream().filter(each -> each.get() != null).count();
+    private static long reachable(List<? extends WeakReference<?>> objects) {
+        return objects.stream().filter(each -> each.get() != null).count();
     }
 
     private WeakReference<Database> openAndClose() throws SQLException {
@@ -64,17 +64,38 @@ class MirrorMemoryTest {
     @Test
     void failedDdlFreesRetiredMirrors() throws SQLException {
         SqlSession session = fixture.session();
-        run(session, "CREATE TABLE T(ID INT PRIMARY KEY, V VARCHAR)", "INSERT INTO T VALUES (1, 'x')");
+        run(session, "CREATE DOMAIN D AS INT", "CREATE TABLE T(V D)", "INSERT INTO T VALUES 1");
         List<WeakReference<Database>> retired = new ArrayList<>();
         for (int i = 0; i < CHANGES; i++) {
             retired.add(h2Database(session));
             assertEquals(
-                    "22018",
-                    fails(session, "ALTER TABLE T ALTER COLUMN V SET DATA TYPE INT")
-                            .getSQLState());
+                    "23513",
+                    fails(session, "ALTER DOMAIN D ADD CHECK (VALUE > 1)").getSQLState());
             check(session, "SELECT COUNT(*) FROM T", "1");
         }
         assertCollected(retired.subList(0, 2));
+    }
+
+    @Test
+    void idleSessionsKeepNoTablesOfFormerMirrors() throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession session = fixture.session(process);
+        run(session, "CREATE TABLE T(ID INT PRIMARY KEY)", "CREATE TABLE U(ID INT REFERENCES T)");
+        List<SqlSession> pool = new ArrayList<>();
+        List<WeakReference<?>> tables = new ArrayList<>();
+        for (int i = 0; i < CHANGES; i++) {
+            pool.add(fixture.session(process));
+            check(pool.getLast(), "SELECT COUNT(*) FROM T", "0");
+            tables.add(new WeakReference<>(
+                    h2Database(session).get().getMainSchema().findTableOrView(null, "U")));
+            // No mirror can follow a setting.
+            run(fixture.session(), "SET DEFAULT_LOCK_TIMEOUT " + (1000 + i));
+            check(session, "SELECT COUNT(*) FROM T", "0");
+        }
+        assertCollected(tables);
+        for (SqlSession idle : pool) {
+            check(idle, "SELECT COUNT(*) FROM U", "0");
+        }
     }
 
     @Test

@@ -284,7 +284,7 @@ final class ChangeScan {
             return tables.in(own, true);
         }
         try (PastDatabases.Visit past = database.past().visit(timestamp)) {
-            return tables.in(past.database().mirror(past.accountFor(""), null), isSameUser(view));
+            return tables.in(past.database().mirrors().shared(past.accountFor("")), isSameUser(view));
         }
     }
 
