@@ -75,7 +75,7 @@ public final class CatalogMirror extends MirrorContext {
     /** Whether the mirror serves one DDL statement. */
     private volatile boolean isPrivate;
 
-    /** Null before an index has needed it. */
+    /** One read serves all indexes of a load. Null before the first. */
     private volatile Integer enumKeyOffset;
 
     private CatalogMirror(FlotillaDatabase owner) {
@@ -153,6 +153,7 @@ public final class CatalogMirror extends MirrorContext {
             settingsBeforeRenewal = localSettings();
         }
         settingsBeforeRenewal.undoIn(this);
+        enumKeyOffset = null;
         isRenewing = true;
         try {
             MirrorVersion former = catalogVersion();
@@ -342,7 +343,7 @@ public final class CatalogMirror extends MirrorContext {
 
     @Override
     public int enumKeyOffset() {
-        if (enumKeyOffset == null) {
+        if (enumKeyOffset == null || complete()) {
             enumKeyOffset = EnumKeys.offset(this);
         }
         return enumKeyOffset;

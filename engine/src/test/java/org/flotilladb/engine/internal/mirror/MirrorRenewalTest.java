@@ -202,6 +202,18 @@ class MirrorRenewalTest {
     }
 
     @Test
+    void renewedMirrorNumbersEnumsAsTheNewestRecordSays() throws SQLException {
+        String table = "CREATE TABLE tagged(id INT PRIMARY KEY, tag ENUM('a', 'b') UNIQUE)";
+        run(session, table);
+
+        // The first object of an empty database records the settings of its process.
+        run(elsewhere, "DROP TABLE tagged, kept, changed, country CASCADE", "DROP ALIAS park");
+        run(sql.session("ZERO_BASED_ENUMS=TRUE"), table, "INSERT INTO tagged VALUES (1, 'a'), (2, 'b')");
+
+        check(session, "SELECT id FROM tagged WHERE tag = 'a'", "1");
+    }
+
+    @Test
     void sequenceContinuesWithoutGapWhileMirrorsTakeTurns() throws SQLException {
         SqlSession reader = sql.session(process);
         for (int i = 1; i <= 6; i++) {
