@@ -51,7 +51,9 @@ class HistoryCommandTest {
                 "150");
         assertEquals(0, run.code(), run.out() + run.err());
         assertTrue(run.out().contains("no anomaly that " + level + " forbids"), run.out());
-        assertTrue(run.out().startsWith(workload + " under " + level + ": 1"), run.out());
+        // The clients go on until the waiting thread runs again, so the count has no upper limit.
+        String atLeast150 = "(1[5-9]\\d|[2-9]\\d\\d|\\d{4,})";
+        assertTrue(run.out().matches("(?s)" + workload + " under " + level + ": " + atLeast150 + " .*"), run.out());
     }
 
     @Test
