@@ -20,8 +20,8 @@ import org.h2.table.TableSynonym;
 import org.h2.table.TableView;
 
 /**
- * Takes objects out of a database of H2, and lets it load others as it does when it starts. None of H2's code for DROP runs, so no row
- * is touched, and an open result keeps its table. No statement may run meanwhile. Stateless.
+ * Takes objects out of a database of H2, and lets it load others as it does when it starts. Except in {@link #dropTemporary}, none of
+ * H2's code for DROP runs, so no row is touched, and an open result keeps its table. No statement may run meanwhile. Stateless.
  */
 public final class LoadedObjects {
     private LoadedObjects() {}

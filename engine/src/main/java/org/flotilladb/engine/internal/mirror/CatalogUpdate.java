@@ -44,6 +44,9 @@ final class CatalogUpdate {
     private boolean isRepair;
     private boolean hasForeignIds;
 
+    /** Those of {@link #next}; null before they are needed. */
+    private Set<String> nextTexts;
+
     CatalogUpdate(CatalogMirror mirror, DefinitionSet definitions, Collection<Integer> ids) {
         this.mirror = mirror;
         this.database = mirror.database();
@@ -126,7 +129,10 @@ final class CatalogUpdate {
     }
 
     private boolean isKept(Definition removed) {
-        return next.stream().anyMatch(each -> each.sql().equals(removed.sql()));
+        nextTexts = nextTexts != null
+                ? nextTexts
+                : next.stream().map(Definition::sql).collect(Collectors.toSet());
+        return nextTexts.contains(removed.sql());
     }
 
     /** Whether a view of another owner may have lost its right. */
