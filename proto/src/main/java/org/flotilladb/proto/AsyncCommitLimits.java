@@ -21,7 +21,7 @@ public final class AsyncCommitLimits {
         for (Mutation mutation : mutations) {
             boolean isAllowed = switch (mutation.getKind()) {
                 case PUT, INSERT, DELETE, LOCK, SHARED_LOCK -> true;
-                case DROP_RANGE, UNRECOGNIZED -> false;
+                case DROP_RANGE, RUN, UNRECOGNIZED -> false;
             };
             if (!isAllowed) {
                 return false;

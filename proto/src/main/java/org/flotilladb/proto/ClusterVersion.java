@@ -18,6 +18,9 @@ public final class ClusterVersion {
     /** All nodes can load a definition that calls a JSON function of the schema FLOTILLA. */
     public static final int JSON_FUNCTIONS = 11;
 
+    /** All nodes accept a sorted run as one mutation, and ingest its files from the log. */
+    public static final int SENT_RUNS = 11;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 11;
 

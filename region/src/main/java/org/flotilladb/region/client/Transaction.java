@@ -7,8 +7,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.threads.Mishaps;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.ReadRange;
@@ -475,6 +478,17 @@ public final class Transaction {
     /** Writes a key that must not exist at commit. */
     public void insert(byte[] key, byte[] value) {
         buffer().insert(key, value, writeTs());
+    }
+
+    /**
+     * Writes many keys, whose span the transaction must not use again. The commit fails with UNCONFIRMED unless their span is unused, and one request to
+     * its Region can commit it.
+     */
+    public void insertRun(KeyRun run) {
+        if (client.placement().clusterVersion() < ClusterVersion.SENT_RUNS) {
+            throw new ClientException(FailureKind.UNCONFIRMED, "some nodes do not know sorted runs");
+        }
+        buffer().insertRun(run, writeTs());
     }
 
     public void delete(byte[] key) {

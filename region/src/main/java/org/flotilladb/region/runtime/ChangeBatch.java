@@ -2,6 +2,7 @@ package org.flotilladb.region.runtime;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.flotilladb.region.runtime.KvStore.Family;
 
 /**
@@ -14,8 +15,20 @@ public class ChangeBatch implements KvStore.KvBatch {
 
     private final List<Change> changes = new ArrayList<>();
 
+    private List<String> collections = List.of();
+
     public List<Change> changes() {
         return changes;
+    }
+
+    /** Those to ingest before the changes. */
+    public List<String> collections() {
+        return collections;
+    }
+
+    @Override
+    public void ingest(String name) {
+        collections = Stream.concat(collections.stream(), Stream.of(name)).toList();
     }
 
     @Override
@@ -35,6 +48,6 @@ public class ChangeBatch implements KvStore.KvBatch {
 
     @Override
     public boolean isEmpty() {
-        return changes.isEmpty();
+        return changes.isEmpty() && collections.isEmpty();
     }
 }

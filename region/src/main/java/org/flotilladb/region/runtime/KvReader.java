@@ -17,6 +17,11 @@ public interface KvReader {
      */
     KvCursor cursor(Family family, byte[] lower, byte[] upper);
 
+    /** Like {@link #cursor}, but cheaper, for a caller that only seeks and moves forward. */
+    default KvCursor ascending(Family family, byte[] lower, byte[] upper) {
+        return cursor(family, lower, upper);
+    }
+
     /** Calls the visitor with a cursor at each entry of {@code [lower, upper)}. */
     default void forEach(Family family, byte[] lower, byte[] upper, Consumer<KvCursor> visitor) {
         try (KvCursor cursor = cursor(family, lower, upper)) {
@@ -34,6 +39,9 @@ public interface KvReader {
 
     /** A position in a family. */
     interface KvCursor extends AutoCloseable {
+        /** Has no rows. */
+        KvCursor EMPTY = new EmptyCursor();
+
         /** Moves to the first key at or after {@code key}. */
         boolean seek(byte[] key);
 

@@ -1,6 +1,11 @@
 package org.flotilladb.region.runtime;
 
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.flotilladb.base.KeyRun;
 
 /**
  * The data of a Store: ordered byte keys in a few families.
@@ -92,6 +97,31 @@ public interface KvStore extends KvReader, AutoCloseable {
      */
     void ingest(String name);
 
+    /**
+     * Returns rows as a file that each store of this kind can {@link #stage}. Any thread.
+     *
+     * @param rows passes at least one key with its value, in ascending order
+     */
+    default byte[] fileOf(Family family, Consumer<BiConsumer<byte[], byte[]>> rows) {
+        KeyRun file = new KeyRun(0);
+        rows.accept(file::add);
+        return file.toBytes();
+    }
+
+    /** Makes results of {@link #fileOf} a collection for {@link KvBatch#ingest}. It need not survive a crash. Any thread. */
+    default void stage(String name, Map<Family, ByteBuffer> files) {
+        try (Collection rows = collect(name)) {
+            files.forEach((family, file) -> {
+                byte[] packed = new byte[file.remaining()];
+                file.get(packed);
+                for (KeyRun.Reader reader = new KeyRun.Reader(packed); reader.next(); ) {
+                    rows.put(family, reader.key(), reader.value());
+                }
+            });
+            rows.finish();
+        }
+    }
+
     /** Deletes a collection, if it exists. */
     void dropCollection(String name);
 
@@ -130,6 +160,12 @@ public interface KvStore extends KvReader, AutoCloseable {
 
         /** Deletes {@code [start, end)}. */
         void deleteRange(Family family, byte[] start, byte[] end);
+
+        /**
+         * Adds the rows of a finished collection, before all other changes of this batch, and then drops the collection. Snapshots have
+         * the whole batch or nothing of it. A crash may leave only some or all of these rows, but then with all earlier batches.
+         */
+        void ingest(String name);
 
         /** Returns this batch for many writes between two stored keys. Caches then forget this span, and do not follow each write. */
         default KvBatch replacing(byte[] first, byte[] last) {

@@ -245,6 +245,11 @@ public final class SimKvStore implements KvStore {
             throw new SimCrash("data write");
         }
         Batch written = (Batch) batch;
+        for (String name : written.collections()) {
+            sync();
+            faults.add("run ingested");
+            write(Objects.requireNonNull(collections.remove(name)));
+        }
         written.replay(live);
         written.changes().forEach(change -> damaged.replaced(change.family(), change.key(), change.end()));
         unsynced.add(written);

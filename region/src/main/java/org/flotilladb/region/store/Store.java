@@ -43,6 +43,7 @@ import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
@@ -183,6 +184,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 incoming,
                 health,
                 lockAuthority,
+                new RunThreads(settings.runWriters(scheduler)::execute, loop::submit),
                 round,
                 syncTimes::meanNs,
                 this::watch);

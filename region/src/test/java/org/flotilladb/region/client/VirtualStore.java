@@ -24,7 +24,9 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
+import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.simulated.EventHash;
@@ -45,7 +47,7 @@ final class VirtualStore {
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
     private final LocalTransport transport = new LocalTransport(null);
     private int clients;
-    final MemoryKvStore data = new MemoryKvStore();
+    final KvStore data;
     final Store store;
     /** Returns an error in place of the Store's response, or null for the response of the Store. */
     Function<RegionRequest, RegionError> refusal = request -> null;
@@ -66,10 +68,20 @@ final class VirtualStore {
 
     /** @param callerRuns whether a request runs the loop of the Store, as in an embedded database */
     VirtualStore(boolean callerRuns) {
+        this(callerRuns, new MemoryKvStore(), null);
+    }
+
+    VirtualStore(KvStore data, Scheduler runWriters) {
+        this(false, data, runWriters);
+    }
+
+    private VirtualStore(boolean callerRuns, KvStore data, Scheduler runWriters) {
+        this.data = data;
         SimNode node = new SimNode(time, 0, 1, 0);
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
                         .withFailPoints(FailPoints.of(name -> name.equals(storeBug)))
+                        .withRunWriters(runWriters)
                         .withPlacement(PlacementSettings.newBuilder()
                                 .setRetentionMs(600_000)
                                 .build()),

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,8 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvReader.Pair;
@@ -34,6 +37,7 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -416,5 +420,51 @@ class KvStoreTest {
         store.ingest("one");
         assertEquals(List.of("a", "b", "c"), forward(store, null, null, ""));
         assertEquals(2, rowsOf(Family.LOCK).size());
+    }
+
+    private KvBatch batchWithCollection(String name, String... keys) {
+        byte[] file = store.fileOf(
+                Family.WRITE, rows -> List.of(keys).forEach(key -> rows.accept(bytes(key), bytes("v" + key))));
+        store.stage(name, Map.of(Family.WRITE, ByteBuffer.wrap(file)));
+        KvBatch batch = store.batch();
+        batch.ingest(name);
+        return batch;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void batchIngestsItsCollectionFirstAndDropsIt(Kind kind) {
+        open(kind);
+        KvBatch batch = batchWithCollection("one", "a", "b", "c");
+        assertFalse(batch.isEmpty());
+        batch.delete(Family.WRITE, bytes("b"));
+        try (KvStore.KvSnapshot before = store.snapshot()) {
+            store.write(batch);
+            assertEquals(List.of(), forward(before, null, null, ""));
+        }
+        assertEquals(List.of("a", "c"), forward(store, null, null, ""));
+        assertEquals(List.of(), store.collections());
+    }
+
+    @Test
+    void snapshotHasAllOrNothingOfABatchWithACollection() {
+        open(Kind.ROCKS);
+        AtomicInteger next = new AtomicInteger();
+        CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> {
+            for (; next.get() < 30; next.incrementAndGet()) {
+                KvBatch batch = batchWithCollection("one", "k" + next);
+                batch.put(Family.META, bytes("k" + next), bytes("applied"));
+                store.write(batch);
+            }
+        });
+        int torn = 0;
+        while (!writes.isDone()) {
+            byte[] key = bytes("k" + next);
+            try (KvStore.KvSnapshot rows = store.snapshot()) {
+                torn += (rows.get(Family.WRITE, key) == null) == (rows.get(Family.META, key) == null) ? 0 : 1;
+            }
+        }
+        writes.join();
+        assertEquals(0, torn);
     }
 }

@@ -69,6 +69,7 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.blocks.BlockStore;
+import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
@@ -156,6 +157,7 @@ class RegionPeerTest {
                     context.lockWaits,
                     new LockMemory(() -> 0),
                     new LockAuthority((request, answer) -> {}, leases, Runnable::run, FailPoints.OFF),
+                    new RunThreads(Runnable::run, Runnable::run),
                     null));
 
     private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {

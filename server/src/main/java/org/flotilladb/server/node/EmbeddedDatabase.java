@@ -60,6 +60,7 @@ final class EmbeddedDatabase {
     private final SystemClock clock = new SystemClock();
     private final ThreadScheduler scheduler;
     private final ThreadScheduler background;
+    private final ThreadScheduler runWriters;
     private final ThreadScheduler syncs;
     private final LocalTransport transport = new LocalTransport(null);
     private final TreeMap<String, Store> stores = new TreeMap<>();
@@ -98,6 +99,7 @@ final class EmbeddedDatabase {
         this.addresses = addresses;
         this.scheduler = new ThreadScheduler(name, 1);
         this.background = new ThreadScheduler(name + "-background", 1);
+        this.runWriters = new ThreadScheduler(name + "-runs", addresses.size());
         this.syncs = new ThreadScheduler(name + "-sync", CommitSettings.SYNC_THREADS * addresses.size());
     }
 
@@ -150,7 +152,7 @@ final class EmbeddedDatabase {
             empty.put(address, new Lost("has an empty directory", cause));
         }
         Store store = new Store(
-                settings.withBackground(background).withCommits(commits()),
+                settings.withBackground(background).withRunWriters(runWriters).withCommits(commits()),
                 clock,
                 scheduler,
                 SeededRandom.fromSystem(),
@@ -216,7 +218,7 @@ final class EmbeddedDatabase {
     /** @throws StorageException if a Store belongs to another database, or if the Stores are no majority */
     KeySpace start() {
         checkNotEmptied();
-        for (ThreadScheduler each : List.of(scheduler, background, syncs)) {
+        for (ThreadScheduler each : List.of(scheduler, background, runWriters, syncs)) {
             each.onError(this::taskFailed);
         }
         stores.values().forEach(Store::start);
@@ -394,6 +396,7 @@ final class EmbeddedDatabase {
     private void stopStores() {
         stores.values().forEach(Store::closeAndWait);
         background.close();
+        runWriters.close();
         syncs.close();
     }
 

@@ -6,6 +6,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.flotilladb.base.KeyRun;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
@@ -78,8 +80,20 @@ final class RacingLoads {
             }
             keysOfLoads.add(keys);
             Transaction transaction = client.client().begin(false);
-            keys.forEach(
-                    key -> transaction.insert(WorkloadKeys.bytes(key), WorkloadKeys.bytes(Integer.toString(load))));
+            byte[] value = WorkloadKeys.bytes(Integer.toString(load));
+            boolean sendsRun =
+                    random.nextInt(2) == 0 && client.client().placement().clusterVersion() >= ClusterVersion.SENT_RUNS;
+            KeyRun run = new KeyRun(0);
+            for (String key : keys) {
+                if (sendsRun && key.startsWith(rows)) {
+                    run.add(WorkloadKeys.bytes(key), value);
+                } else {
+                    transaction.insert(WorkloadKeys.bytes(key), value);
+                }
+            }
+            if (sendsRun) {
+                transaction.insertRun(run);
+            }
             var unused = transaction.commit().whenComplete((done, failure) -> {
                 if (failure == null) {
                     acknowledged.add(load);
@@ -103,7 +117,9 @@ final class RacingLoads {
         private CompletableFuture<TreeMap<String, String>> snapshot(SimClient client, long readTs) {
             TreeMap<String, String> found = new TreeMap<>();
             Transaction reader = client.client().readAt(readTs);
-            return scan(reader, rows, found)
+            // A read beside the rows may close the timestamp, after which a replica serves the scan.
+            return reader.get(WorkloadKeys.bytes(rows + "z"))
+                    .thenCompose(none -> scan(reader, rows, found))
                     .thenCompose(done -> scan(reader, checkpoints, found))
                     .thenApply(done -> found);
         }

@@ -61,6 +61,9 @@ final class SimServer {
             Map.entry(StoreCounter.PEERS_HIBERNATED, "peer hibernated"),
             Map.entry(StoreCounter.PEERS_WOKEN, "hibernated peer woken"));
 
+    /** So long that loads and reads meet while a leader writes the files of a run. */
+    private static final long RUN_FILE_NS = 5_000_000;
+
     private final SimWorld world;
     private BiFunction<Scheduler, RandomSource, CommitSettings> commits;
     private final int id;
@@ -228,7 +231,9 @@ final class SimServer {
         Store opened;
         try {
             opened = new Store(
-                    settings(failPoints).withCommits(commits.apply(node, life.fork("syncs"))),
+                    settings(failPoints)
+                            .withCommits(commits.apply(node, life.fork("syncs")))
+                            .withRunWriters(new SimSyncThreads(node, life.fork("runs"), () -> RUN_FILE_NS)),
                     node,
                     node,
                     life.fork("store"),

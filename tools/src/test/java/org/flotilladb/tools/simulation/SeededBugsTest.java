@@ -87,6 +87,7 @@ class SeededBugsTest {
                 arguments("run-not-latched", DRAWN),
                 arguments("run-span-cached", DRAWN),
                 arguments("run-not-recent", DRAWN),
+                arguments("run-closed-before-files", DRAWN),
                 arguments("async-max-ts-unseen", DRAWN),
                 arguments("async-latches-invisible", DRAWN),
                 arguments("async-commit-ts-of-one-region", DRAWN),

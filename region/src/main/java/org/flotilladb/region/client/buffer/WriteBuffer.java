@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.TreeMap;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
+import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ProtoBytes;
 
 /**
@@ -57,6 +60,9 @@ public final class WriteBuffer {
 
     private boolean changesCatalog;
 
+    /** The first key of the sorted run, or null. */
+    private byte[] runStart;
+
     public WriteBuffer(TransactionMemory memory) {
         this.memory = memory;
     }
@@ -66,7 +72,8 @@ public final class WriteBuffer {
         return kind == MutationKind.PUT
                 || kind == MutationKind.INSERT
                 || kind == MutationKind.DELETE
-                || kind == MutationKind.DROP_RANGE;
+                || kind == MutationKind.DROP_RANGE
+                || kind == MutationKind.RUN;
     }
 
     /**
@@ -209,6 +216,21 @@ public final class WriteBuffer {
 
     public void dropRange(byte[] start, byte[] end, long forUpdateTs) {
         write(start, MutationKind.DROP_RANGE, end, ts(before(start), forUpdateTs));
+    }
+
+    /** The buffer knows only the first key of the run, so the transaction must not use its span again. */
+    public void insertRun(KeyRun run, long forUpdateTs) {
+        if (runStart != null || before(run.firstKey()) != null || run.sizeBytes() > KeyRun.MAX_BYTES) {
+            throw new ClientException(
+                    FailureKind.UNCONFIRMED, "the run is too large, or the transaction has used its span");
+        }
+        write(run.firstKey(), MutationKind.RUN, run.toBytes(), forUpdateTs);
+        runStart = run.firstKey();
+    }
+
+    /** The first key of {@link #insertRun}, or null. */
+    public byte[] runStart() {
+        return runStart;
     }
 
     /** Whether another attempt could lock all these keys, and keep a list of them. Also after {@link #giveBack}. */

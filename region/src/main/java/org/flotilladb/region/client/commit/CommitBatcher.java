@@ -17,10 +17,12 @@ import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
+import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ConcurrentRequests;
+import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.RequestRouter.Result;
@@ -39,6 +41,9 @@ final class CommitBatcher {
     private static final long MAX_PART_BYTES = 1L << 20;
     /** More requests could wait in a Store's queue until the request timeout. */
     private static final int MAX_CONCURRENT_REQUESTS = 8;
+
+    /** A run has a limit of its own. With its whole size, the locks of a killed load would outlast the lease of its job. */
+    private static final int RUN_WEIGHT_BYTES = 1 << 20;
 
     /** For fewer keys, the locks that a bulk commit saves are not worth a transaction without heartbeats. */
     private static final int MIN_BULK_KEYS = 256;
@@ -84,6 +89,9 @@ final class CommitBatcher {
 
     /** The primary of a bulk commit, or null. It is in the middle of the bytes, so a Region that has most of them has it. */
     ByteString bulkPrimary() {
+        if (buffer.runStart() != null) {
+            return ProtoBytes.wrap(buffer.runStart());
+        }
         if (whole == null
                 || buffer.changesCatalog()
                 || Optimization.BULK_COMMIT.isOff()
@@ -106,7 +114,9 @@ final class CommitBatcher {
     }
 
     private static long sizeBytes(Mutation key) {
-        return (long) key.getKey().size() + key.getValue().size();
+        int valueBytes = key.getValue().size();
+        return (long) key.getKey().size()
+                + (key.getKind() == MutationKind.RUN ? Math.min(valueBytes, RUN_WEIGHT_BYTES) : valueBytes);
     }
 
     /** Lets the next requests cover all Regions that one Store leads. Only for the prewrites and commits of an async commit. */

@@ -171,7 +171,7 @@ public final class TransactionCommitter {
                 return fail(result.failure());
             }
             if (result.regroup()) {
-                return prewriter.isPastDeadline() ? fail(deadlineExceeded()) : mayHaveLocks ? twoPhases() : run();
+                return prewriter.isPastDeadline() ? fail(deadlineExceeded()) : mayHaveLocks ? afterRegroup() : run();
             }
             if (transaction.late() != null) {
                 client.placement().received(result.response().getLate());
@@ -185,6 +185,10 @@ public final class TransactionCommitter {
                 counters.countOnePhase();
                 return CompletableFuture.completedFuture(null);
             }
+            if (hasRun() && response.getErrorsList().stream().anyMatch(error -> !error.hasLocked())) {
+                // The caller writes the keys in the usual way, which tells whether one of them is in conflict.
+                return fail(new ClientException(FailureKind.UNCONFIRMED, "the leader has refused the sorted run"));
+            }
             if (response.getErrorsCount() > 0) {
                 return prewriter
                         .awaitLocks(response, backoff)
@@ -197,6 +201,17 @@ public final class TransactionCommitter {
             // one phase.
             return twoPhases();
         });
+    }
+
+    private boolean hasRun() {
+        return transaction.buffer().runStart() != null;
+    }
+
+    /** A load splits its Region again and again, and the next attempt of a run will probably fit the new one. */
+    private CompletableFuture<Void> afterRegroup() {
+        return hasRun()
+                ? fail(new ClientException(FailureKind.CONFLICT, "the Region of the sorted run has changed"))
+                : twoPhases();
     }
 
     private ClientException deadlineExceeded() {
@@ -235,7 +250,7 @@ public final class TransactionCommitter {
     // ---- two phases ------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> twoPhases() {
-        if (transaction.late() != null) {
+        if (transaction.late() != null || hasRun()) {
             return fail(new ClientException(FailureKind.UNCONFIRMED, "the commit needs two phases"));
         }
         mayHaveLocks = true;

@@ -77,7 +77,16 @@ public final class MemoryKvStore implements KvStore {
     public synchronized void write(KvBatch batch) {
         long edit = ++edits;
         Node[] next = roots().clone();
-        for (Change change : ((ChangeBatch) batch).changes()) {
+        for (String name : ((ChangeBatch) batch).collections()) {
+            apply(collection(name), next, edit);
+            dropCollection(name);
+        }
+        apply((ChangeBatch) batch, next, edit);
+        roots = next;
+    }
+
+    private static void apply(ChangeBatch batch, Node[] next, long edit) {
+        for (Change change : batch.changes()) {
             int family = change.family().ordinal();
             if (change.end() != null) {
                 next[family] = removeRange(next[family], change.key(), change.end(), edit);
@@ -87,7 +96,6 @@ public final class MemoryKvStore implements KvStore {
                 next[family] = OrderedTree.put(next[family], change.key(), change.value(), edit);
             }
         }
-        roots = next;
     }
 
     private static Node removeRange(Node root, byte[] start, byte[] end, long edit) {
@@ -134,11 +142,15 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public synchronized void ingest(String name) {
+        write(collection(name));
+    }
+
+    private ChangeBatch collection(String name) {
         ChangeBatch rows = collections.get(name);
         if (rows == null) {
             throw new StorageException(StorageException.Kind.CORRUPT, "unknown collection " + name);
         }
-        write(rows);
+        return rows;
     }
 
     @Override

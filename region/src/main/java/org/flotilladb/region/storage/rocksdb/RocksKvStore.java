@@ -1,6 +1,7 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import org.flotilladb.region.runtime.ChangeBatch;
@@ -29,6 +32,7 @@ import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -77,9 +81,11 @@ public final class RocksKvStore implements KvStore {
     private final Opening opening;
     private final boolean compacts;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
+    private final ColumnFamilyOptions[] familyOptions = new ColumnFamilyOptions[FAMILIES.length];
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
     private final CloseGuard users;
+    private final EmptyFamily locks;
     private final SharedSnapshots snapshots;
     /** Whether a read has found a damaged block. */
     private final AtomicBoolean damaged = new AtomicBoolean();
@@ -141,7 +147,7 @@ public final class RocksKvStore implements KvStore {
                     // The filter answers most searches for a lock. A large commit reads its locks in their order.
                     .setBlockSize(family == Family.LOCK ? 32 << 10 : 4 << 10)
                     .setFormatVersion(5);
-            ColumnFamilyOptions columns = own(withInsertHints())
+            ColumnFamilyOptions columns = own(fromProperties(family))
                     .setTableFormatConfig(table)
                     .setWriteBufferSize(writeBufferBytes(family))
                     // A lock exists for milliseconds. Its tombstone slows down every reader until it is compacted.
@@ -165,6 +171,7 @@ public final class RocksKvStore implements KvStore {
                 // Each read of a row that is not in a block asks for its lock.
                 columns.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(LOCK_FILTER_SHARE);
             }
+            familyOptions[family.ordinal()] = columns;
             descriptors.add(
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
         }
@@ -179,10 +186,11 @@ public final class RocksKvStore implements KvStore {
         try {
             opened.get(0).close();
             opening = new Opening(previous, manifestName());
-            snapshots = new SharedSnapshots(db, RocksKvStore::verifying);
             for (int i = 0; i < FAMILIES.length; i++) {
                 handles[i] = opened.get(i + 1);
             }
+            locks = new EmptyFamily(db, handles[Family.LOCK.ordinal()]);
+            snapshots = new SharedSnapshots(db, RocksKvStore::verifying, locks::period);
             compactor = new RocksCompactor(
                     db,
                     List.of(handles),
@@ -223,14 +231,18 @@ public final class RocksKvStore implements KvStore {
         return opening;
     }
 
-    /**
-     * The keys of a commit ascend, so the search in the write buffer should start at the previous key. The Java API has no setter
-     * for this option. Beside deleted ranges it needs the correction of RocksDB's pull request 12558.
-     */
-    private static ColumnFamilyOptions withInsertHints() {
-        Properties hints = new Properties();
-        hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.0");
-        return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints);
+    /** The Java API has no setters for these options. */
+    private static ColumnFamilyOptions fromProperties(Family family) {
+        Properties options = new Properties();
+        // The keys of a commit ascend, so the search in the write buffer should start at the previous key. Beside
+        // deleted
+        // ranges that needs the correction of RocksDB's pull request 12558.
+        options.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.0");
+        if (family == Family.WRITE || family == Family.DEFAULT) {
+            // RocksDB would write each ingested file of the last level again, only to clear its sequence number.
+            options.setProperty("bottommost_file_compaction_delay", String.valueOf(Integer.MAX_VALUE));
+        }
+        return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(options);
     }
 
     @Override
@@ -318,18 +330,19 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public Pair first(Family family, byte[] key, byte[] upper) {
-        return first(family, key, upper, null);
+        return firstOf(cursor(family, null, upper), key);
     }
 
-    private Pair first(Family family, byte[] key, byte[] upper, Snapshot snapshot) {
-        try (RocksCursor cursor = new RocksCursor(family, null, upper, snapshot)) {
-            return cursor.seek(key) ? new Pair(cursor.key(), cursor.value()) : null;
+    /** Closes the cursor. */
+    private static Pair firstOf(KvCursor rows, byte[] key) {
+        try (rows) {
+            return rows.seek(key) ? new Pair(rows.key(), rows.value()) : null;
         }
     }
 
     @Override
     public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-        return new RocksCursor(family, lower, upper, null);
+        return newCursor(family, lower, upper, null);
     }
 
     @Override
@@ -341,13 +354,13 @@ public final class RocksKvStore implements KvStore {
     @Override
     public void tick() {
         compactor.tick();
-        if (snapshots.keepsIterators()) {
-            int slot = users.enter();
-            try {
+        int slot = users.enter();
+        try {
+            if (locks.tick() || snapshots.keepsIterators()) {
                 snapshots.drop();
-            } finally {
-                users.exit(slot);
             }
+        } finally {
+            users.exit(slot);
         }
     }
 
@@ -374,14 +387,22 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public void write(KvBatch batch) {
+        List<String> ingested = ((ChangeBatch) batch).collections();
         int slot = users.enter();
         try (WriteBatch writes = toWriteBatch(((ChangeBatch) batch).changes())) {
             snapshots.beginChange();
             try {
+                if (!ingested.isEmpty()) {
+                    // The files are durable at once, and must not outlast the batches before them.
+                    db.syncWal();
+                    snapshots.beginSteps();
+                    ingested.forEach(this::ingestFamilies);
+                }
                 db.write(unsynced, writes);
             } finally {
                 snapshots.endChange();
             }
+            ingested.forEach(collections::drop);
         } catch (RocksDBException e) {
             throw refused("write", e);
         } finally {
@@ -415,7 +436,27 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public Collection collect(String name) {
-        return collections.begin(name, this::flush);
+        return collections.begin(name, this::fileOptions, this::flush);
+    }
+
+    @Override
+    public byte[] fileOf(Family family, Consumer<BiConsumer<byte[], byte[]>> rows) {
+        return collections.fileOf(family, this::fileOptions, rows);
+    }
+
+    @Override
+    public void stage(String name, Map<Family, ByteBuffer> files) {
+        collections.stage(name, files);
+    }
+
+    /** Returns a copy, which outlasts the database. */
+    private Options fileOptions(Family family) {
+        int slot = users.enter();
+        try (DBOptions defaults = new DBOptions()) {
+            return new Options(defaults, familyOptions[family.ordinal()]);
+        } finally {
+            users.exit(slot);
+        }
     }
 
     /**
@@ -438,12 +479,18 @@ public final class RocksKvStore implements KvStore {
         int slot = users.enter();
         snapshots.beginChange();
         try {
-            for (Family family : FAMILIES) {
-                collections.ingest(db, handles[family.ordinal()], name, family);
-            }
+            ingestFamilies(name);
         } finally {
             snapshots.endChange();
             users.exit(slot);
+        }
+    }
+
+    /** The large values come before their versions, for readers without a snapshot. */
+    private void ingestFamilies(String name) {
+        locks.beforePut();
+        for (Family family : List.of(FAMILIES).reversed()) {
+            collections.ingest(db, handles[family.ordinal()], name, family);
         }
     }
 
@@ -535,30 +582,43 @@ public final class RocksKvStore implements KvStore {
         /** A second release would free the snapshot of other readers. */
         private final AtomicBoolean closed = new AtomicBoolean();
 
+        private boolean isEmpty(Family family) {
+            return family == Family.LOCK && shared.hasNoLocks;
+        }
+
         @Override
         public byte[] get(Family family, byte[] key) {
-            return RocksKvStore.this.get(family, key, shared.options);
+            return isEmpty(family) ? null : RocksKvStore.this.get(family, key, shared.options);
         }
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
-            boolean fits = family == Family.WRITE && upper != null && upper.length <= VersionSeeker.MAX_BOUND_BYTES;
-            if (!fits || !shared.seeksOften()) {
-                return RocksKvStore.this.first(family, key, upper, shared.snapshot);
-            }
-            int call = users.enter();
-            try {
-                return shared.first(handles[family.ordinal()], key, upper);
-            } catch (RocksDBException e) {
-                throw unreadable(family, e);
-            } finally {
-                users.exit(call);
-            }
+            return firstOf(ascending(family, null, upper), key);
         }
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-            return new RocksCursor(family, lower, upper, shared.snapshot);
+            return isEmpty(family) ? KvCursor.EMPTY : newCursor(family, lower, upper, shared.snapshot);
+        }
+
+        @Override
+        public KvCursor ascending(Family family, byte[] lower, byte[] upper) {
+            if (isEmpty(family) || !ReusedIterator.takes(upper) || !shared.seeksOften()) {
+                return cursor(family, lower, upper);
+            }
+            int call = users.hold();
+            ReusedIterator borrowed = shared.borrow(family, handles[family.ordinal()]);
+            return new RocksCursor(borrowed.below(upper), lower, upper, e -> unreadable(family, e)) {
+                @Override
+                public void close() {
+                    if (hasFailed) {
+                        borrowed.close();
+                    } else {
+                        shared.giveBack(family, borrowed);
+                    }
+                    users.exit(call);
+                }
+            };
         }
 
         @Override
@@ -570,113 +630,37 @@ public final class RocksKvStore implements KvStore {
         }
     }
 
-    /** Counts as a native call until it is closed. */
-    private final class RocksCursor implements KvCursor {
-        private static final int BUFFER_BYTES = 256;
-
-        /** To fill an array and copy it is faster than to allocate one in native code. */
-        private final byte[] buffer = new byte[BUFFER_BYTES];
-
-        private final int slot = users.hold();
-        private final ReadOptions options = verifying();
-        private final Slice lowerSlice;
-        private final Slice upperSlice;
-        private final RocksIterator iterator;
-        private final Family family;
-        private final byte[] lower;
-        private final byte[] upper;
-        private byte[] key;
-
-        RocksCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot) {
-            this.family = family;
-            this.lower = lower;
-            this.upper = upper;
-            if (snapshot != null) {
-                options.setSnapshot(snapshot);
-            }
-            // Without this bound, a backward step from the first row would skip all tombstones before the range.
-            lowerSlice = lower == null ? null : new Slice(lower);
-            if (lowerSlice != null) {
-                options.setIterateLowerBound(lowerSlice);
-            }
-            upperSlice = upper == null ? null : new Slice(upper);
-            if (upperSlice != null) {
-                options.setIterateUpperBound(upperSlice);
-            }
-            iterator = db.newIterator(handles[family.ordinal()], options);
+    /** Opens a cursor with an iterator of its own. It counts as a native call until it is closed. */
+    private KvCursor newCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot) {
+        int slot = users.hold();
+        ReadOptions options = verifying();
+        if (snapshot != null) {
+            options.setSnapshot(snapshot);
         }
-
-        private boolean valid() {
-            if (!iterator.isValid()) {
-                key = null;
-                try {
-                    iterator.status();
-                } catch (RocksDBException e) {
-                    throw unreadable(family, e);
+        // Without this bound, a backward step from the first row would skip all tombstones before the range.
+        Slice lowerSlice = lower == null ? null : new Slice(lower);
+        if (lowerSlice != null) {
+            options.setIterateLowerBound(lowerSlice);
+        }
+        Slice upperSlice = upper == null ? null : new Slice(upper);
+        if (upperSlice != null) {
+            options.setIterateUpperBound(upperSlice);
+        }
+        RocksIterator iterator = db.newIterator(handles[family.ordinal()], options);
+        return new RocksCursor(iterator, lower, upper, e -> unreadable(family, e)) {
+            @Override
+            public void close() {
+                iterator.close();
+                options.close();
+                if (lowerSlice != null) {
+                    lowerSlice.close();
                 }
-                return false;
+                if (upperSlice != null) {
+                    upperSlice.close();
+                }
+                users.exit(slot);
             }
-            int length = iterator.key(buffer);
-            key = length <= buffer.length ? Arrays.copyOf(buffer, length) : iterator.key();
-            return true;
-        }
-
-        @Override
-        public boolean seek(byte[] target) {
-            iterator.seek(lower != null && Arrays.compareUnsigned(target, lower) < 0 ? lower : target);
-            return valid();
-        }
-
-        @Override
-        public boolean seekBefore(byte[] target) {
-            byte[] before =
-                    target == null || (upper != null && Arrays.compareUnsigned(target, upper) > 0) ? upper : target;
-            if (before == null || before == upper) {
-                iterator.seekToLast();
-                return valid();
-            }
-            iterator.seekForPrev(before);
-            if (iterator.isValid() && Arrays.equals(iterator.key(), before)) {
-                iterator.prev();
-            }
-            return valid();
-        }
-
-        @Override
-        public boolean next() {
-            iterator.next();
-            return valid();
-        }
-
-        @Override
-        public boolean previous() {
-            iterator.prev();
-            return valid();
-        }
-
-        @Override
-        public byte[] key() {
-            return key;
-        }
-
-        @Override
-        public byte[] value() {
-            int length = iterator.value(buffer);
-            return length <= buffer.length ? Arrays.copyOf(buffer, length) : iterator.value();
-        }
-
-        @Override
-        public void close() {
-            iterator.close();
-            options.close();
-            if (lowerSlice != null) {
-                lowerSlice.close();
-            }
-            if (upperSlice != null) {
-                upperSlice.close();
-            }
-            users.exit(slot);
-        }
+        };
     }
 
     private WriteBatch toWriteBatch(List<Change> changes) throws RocksDBException {
@@ -697,6 +681,9 @@ public final class RocksKvStore implements KvStore {
             } else if (change.value() == null) {
                 batch.delete(handle, change.key());
             } else {
+                if (change.family() == Family.LOCK) {
+                    locks.beforePut();
+                }
                 batch.put(handle, change.key(), change.value());
             }
         }

@@ -129,7 +129,9 @@ public final class RocksLogStore implements LogStore {
                 .setBytesPerSync(RocksKvStore.BYTES_PER_SYNC)
                 .setMaxFileOpeningThreads(OpeningThreads.of(directory))
                 .setAvoidFlushDuringShutdown(true)
-                .setCompressionType(CompressionType.LZ4_COMPRESSION);
+                .setCompressionType(CompressionType.NO_COMPRESSION)
+                // Most entries are deleted before they get there, and those of a load are compressed already.
+                .setBottommostCompressionType(CompressionType.LZ4_COMPRESSION);
         if (env != null) {
             options.setEnv(env);
         }

@@ -1,13 +1,21 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.base.LocalFiles;
@@ -15,9 +23,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.StorageException;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.CompressionType;
 import org.rocksdb.Env;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -25,14 +31,13 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
-import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stages the rows of Raft snapshots in SST files until the database ingests them. Each collection is a directory next
+ * Stages the rows of Raft snapshots and of large sorted runs in SST files until the database ingests them. Each collection is a directory next
  * to the database, with numbered files for each column family.
  */
 final class SstStaging {
@@ -41,6 +46,9 @@ final class SstStaging {
     /** Of the rows in a file. The writer keeps the index of a file in memory, and RocksDB reads and compacts it as a whole. */
     private static final long FILE_BYTES = 64 << 20;
 
+    private static final int WRITE_BYTES = 256 << 10;
+
+    private final AtomicLong writtenFiles = new AtomicLong();
     private final Path directory;
     private final Env env;
 
@@ -59,15 +67,57 @@ final class SstStaging {
                 StorageException.Kind.IO, "Cannot " + action + " " + path + ": " + e.getMessage() + ".", e);
     }
 
-    /** @param ending runs on the thread that finishes the collection, before its rows may be ingested */
-    KvStore.Collection begin(String name, Runnable ending) {
+    /**
+     * @param newOptions those of a family in the database. With others, its filters and the partitions of its indexes would be missing
+     * @param ending runs on the thread that makes the collection durable, before its rows may be ingested
+     */
+    KvStore.Collection begin(String name, Function<Family, Options> newOptions, Runnable ending) {
+        create(name);
+        return new Collected(name, newOptions, ending);
+    }
+
+    private void create(String name) {
         drop(name);
         try {
             Files.createDirectories(directory.resolve(name));
         } catch (IOException e) {
             throw failed("create", directory.resolve(name), e);
         }
-        return new Collected(name, ending);
+    }
+
+    /** See {@link KvStore#fileOf}. RocksDB writes a table only to a file of its own. */
+    byte[] fileOf(Family family, Function<Family, Options> newOptions, Consumer<BiConsumer<byte[], byte[]>> rows) {
+        String name = "written-" + writtenFiles.incrementAndGet();
+        Path path = file(name, family, 0);
+        create(name);
+        try (Options options = newOptions.apply(family);
+                TableFile writer = new TableFile(options, path)) {
+            rows.accept(writer::put);
+            writer.finish();
+            return Files.readAllBytes(path);
+        } catch (IOException e) {
+            throw failed("read", path, e);
+        } finally {
+            drop(name);
+        }
+    }
+
+    /** See {@link KvStore#stage}. The ingestion would otherwise wait for the fsync in the loop. */
+    void stage(String name, Map<Family, ByteBuffer> files) {
+        create(name);
+        files.forEach((family, content) -> {
+            Path path = file(name, family, 0);
+            try (FileChannel out = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                while (content.hasRemaining()) {
+                    // The JDK copies each part to a direct buffer of its size, and keeps that.
+                    int partBytes = Math.min(content.remaining(), WRITE_BYTES);
+                    content.position(content.position() + out.write(content.slice(content.position(), partBytes)));
+                }
+                out.force(false);
+            } catch (IOException e) {
+                throw failed("write", path, e);
+            }
+        });
     }
 
     List<String> names() {
@@ -104,7 +154,7 @@ final class SstStaging {
         if (!Files.isDirectory(collection)) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "The rows of an unfinished snapshot are missing: cannot find " + collection + ".");
+                    "The rows of an unfinished snapshot or load are missing: cannot find " + collection + ".");
         }
         List<Path> files = IntStream.iterate(0, number -> number + 1)
                 .mapToObj(number -> file(name, family, number))
@@ -181,16 +231,14 @@ final class SstStaging {
         private final String name;
         private final Runnable ending;
         private final List<Family> families = new ArrayList<>();
-        private final EnvOptions envOptions = new EnvOptions().setBytesPerSync(RocksKvStore.BYTES_PER_SYNC);
-        private final Options options = new Options().setCompressionType(CompressionType.LZ4_COMPRESSION);
-        private SstFileWriter writer;
+        private final Function<Family, Options> newOptions;
+        private TableFile writer;
         private int fileNumber;
-        private long fileBytes;
 
-        Collected(String name, Runnable ending) {
+        Collected(String name, Function<Family, Options> newOptions, Runnable ending) {
             this.name = name;
+            this.newOptions = newOptions;
             this.ending = ending;
-            withEnvironment(options);
         }
 
         private Family current() {
@@ -199,49 +247,38 @@ final class SstStaging {
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            try {
-                if (family != current()) {
-                    end();
-                    if (families.contains(family)) {
-                        throw new IllegalStateException(
-                                "the rows of " + family + " must be added without interruption by other families");
-                    }
-                    families.add(family);
-                    open(0);
-                } else if (fileBytes >= FILE_BYTES) {
-                    end();
-                    open(fileNumber + 1);
+            if (family != current()) {
+                end();
+                if (families.contains(family)) {
+                    throw new IllegalStateException(
+                            "the rows of " + family + " must be added without interruption by other families");
                 }
-                writer.put(key, value);
-                fileBytes += key.length + value.length;
-            } catch (RocksDBException e) {
-                throw RocksErrors.of("write", file(name, family, fileNumber).toString(), e);
+                families.add(family);
+                open(0);
+            } else if (writer.rowBytes() >= FILE_BYTES) {
+                end();
+                open(fileNumber + 1);
+            }
+            writer.put(key, value);
+        }
+
+        private void open(int number) {
+            fileNumber = number;
+            try (Options options = newOptions.apply(current())) {
+                writer = new TableFile(withEnvironment(options), file(name, current(), number));
             }
         }
 
-        private void open(int number) throws RocksDBException {
-            fileNumber = number;
-            fileBytes = 0;
-            writer = new SstFileWriter(envOptions, options);
-            writer.open(file(name, current(), number).toString());
-        }
-
-        private void end() throws RocksDBException {
+        private void end() {
             if (writer != null) {
-                // Blocks until the file is on the disk.
                 writer.finish();
-                writer.close();
-                writer = null;
+                close();
             }
         }
 
         @Override
         public void finish() {
-            try {
-                end();
-            } catch (RocksDBException e) {
-                throw RocksErrors.of("write", file(name, current(), fileNumber).toString(), e);
-            }
+            end();
             sync(directory.resolve(name));
             sync(directory);
             sync(directory.toAbsolutePath().getParent());
@@ -252,9 +289,8 @@ final class SstStaging {
         public void close() {
             if (writer != null) {
                 writer.close();
+                writer = null;
             }
-            options.close();
-            envOptions.close();
         }
     }
 }

@@ -10,6 +10,7 @@ import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /** Reads one block from the data store. Used by one thread. */
@@ -38,7 +39,8 @@ final class BlockLoader {
         BlockLoader loader;
         KeySpan covered;
         byte[] lower = MvccKeys.lowerBound(span.start());
-        try (KvCursor versions = stored.cursor(Family.WRITE, lower, MvccKeys.upperBound(span.end()))) {
+        try (KvCursor versions =
+                MvccReader.cursor(stored, Family.WRITE, lower, MvccKeys.upperBound(span.end()), reverse)) {
             loader = new BlockLoader(versions);
             covered = reverse ? loader.readLast(span, maxKeys) : loader.readFirst(span, lower, maxKeys);
         }
@@ -145,7 +147,7 @@ final class BlockLoader {
     private static List<RowChange> locks(KvReader stored, KeySpan span, boolean reverse, int limit) {
         List<RowChange> found = new ArrayList<>();
         byte[] lower = MvccKeys.lowerBound(span.start());
-        try (KvCursor locks = stored.cursor(Family.LOCK, lower, MvccKeys.upperBound(span.end()))) {
+        try (KvCursor locks = MvccReader.cursor(stored, Family.LOCK, lower, MvccKeys.upperBound(span.end()), reverse)) {
             for (boolean more = reverse ? locks.seekBefore(null) : locks.seek(lower);
                     more && found.size() < limit;
                     more = reverse ? locks.previous() : locks.next()) {

@@ -1,10 +1,12 @@
 package org.flotilladb.region.store.blocks;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.flotilladb.region.runtime.DataCompactor;
 import org.flotilladb.region.runtime.FailPoints;
@@ -274,6 +276,16 @@ public final class BlockStore implements KvStore {
         } finally {
             visibleBatch = number;
         }
+    }
+
+    @Override
+    public byte[] fileOf(Family family, Consumer<BiConsumer<byte[], byte[]>> rows) {
+        return stored.fileOf(family, rows);
+    }
+
+    @Override
+    public void stage(String name, Map<Family, ByteBuffer> files) {
+        stored.stage(name, files);
     }
 
     @Override

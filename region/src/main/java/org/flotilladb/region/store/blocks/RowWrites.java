@@ -49,6 +49,12 @@ final class RowWrites implements KvBatch {
         }
     }
 
+    /** The caller also names their spans in {@link #replacing}. */
+    @Override
+    public void ingest(String name) {
+        stored.ingest(name);
+    }
+
     @Override
     public KvBatch replacing(byte[] first, byte[] last) {
         replaced.add(MvccKeys.userKeys(first, failPoints.hit("run-span-cached") ? first : last));

@@ -45,6 +45,7 @@ public final class StoreSettings implements Cloneable {
     private int highestVersion = ClusterVersion.HIGHEST;
     private FailPoints failPoints = FailPoints.OFF;
     private Scheduler background;
+    private Scheduler runWriters;
     private CommitSettings commits = CommitSettings.IN_LOOP;
     private RowProgram.Loader rowPrograms;
 
@@ -81,6 +82,15 @@ public final class StoreSettings implements Cloneable {
     /** The scheduler for slow tasks. */
     public Scheduler background(Scheduler otherwise) {
         return background == null ? otherwise : background;
+    }
+
+    /** The same with threads for the files of sorted runs. A Region waits for these, so they must not wait for slow tasks. */
+    public StoreSettings withRunWriters(Scheduler other) {
+        return with(copy -> copy.runWriters = other);
+    }
+
+    public Scheduler runWriters(Scheduler otherwise) {
+        return runWriters == null ? background(otherwise) : runWriters;
     }
 
     /** The same for a Store that runs the programs of scans. */

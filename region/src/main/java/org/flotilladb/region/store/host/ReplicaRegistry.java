@@ -28,6 +28,7 @@ import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
@@ -99,6 +100,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             IncomingSnapshots incoming,
             ReplicaHealth health,
             LockAuthority lockAuthority,
+            RunThreads runThreads,
             RoundWork round,
             LongSupplier syncNs,
             Supplier<Watcher> watcher) {
@@ -143,6 +145,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                 lockWaits,
                 lockMemory,
                 lockAuthority,
+                runThreads,
                 pruner);
     }
 

@@ -97,7 +97,7 @@ public final class MvccReader {
         byte[] lower = MvccKeys.lowerBound(span.start());
         byte[] upper = MvccKeys.upperBound(span.end());
         Page page;
-        try (KvCursor writes = reader.cursor(Family.WRITE, lower, upper)) {
+        try (KvCursor writes = cursor(reader, Family.WRITE, lower, upper, reverse)) {
             page = new Scan(reader, writes, lower, readTs, reverse).run(limits);
         }
         // Searches only the range of the page for locks. Each released lock leaves a tombstone, which is as expensive
@@ -105,7 +105,7 @@ public final class MvccReader {
         byte[] resume = page.resumeKey() == null ? null : MvccKeys.prefix(page.resumeKey());
         byte[] from = reverse && resume != null ? resume : lower;
         byte[] to = reverse || resume == null ? upper : resume;
-        try (KvCursor locks = reader.cursor(Family.LOCK, from, to)) {
+        try (KvCursor locks = cursor(reader, Family.LOCK, from, to, reverse)) {
             int passed = 0;
             for (boolean more = reverse ? locks.seekBefore(null) : locks.seek(from);
                     more;
@@ -120,6 +120,11 @@ public final class MvccReader {
             }
         }
         return page;
+    }
+
+    /** Opens the cheapest cursor for a scan in one direction. */
+    public static KvCursor cursor(KvReader reader, Family family, byte[] lower, byte[] upper, boolean reverse) {
+        return reverse ? reader.cursor(family, lower, upper) : reader.ascending(family, lower, upper);
     }
 
     /** The rows of the page before a lock. The page contains a lock that blocks only if there are no such rows. */

@@ -74,6 +74,12 @@ public final class RecentVersions {
         }
     }
 
+    /** Records versions that are too many for the list. */
+    public void omit(long commitTs) {
+        highestTs = Math.max(highestTs, commitTs);
+        clear();
+    }
+
     private boolean isFirstNeedless() {
         return versions.getFirst().highestTs < highestTs - KEPT_TS
                 || (versions.size() > FEW_ENTRIES && failPoints.hit("few-recent-versions"));

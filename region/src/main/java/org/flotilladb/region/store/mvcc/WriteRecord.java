@@ -19,9 +19,14 @@ public final class WriteRecord {
 
     /** A version with an inline value. */
     public static byte[] put(long startTs, byte[] value) {
-        byte[] bytes = header(PUT, startTs, value.length);
+        byte[] bytes = putWithRoom(startTs, value.length);
         System.arraycopy(value, 0, bytes, HEADER_BYTES, value.length);
         return bytes;
+    }
+
+    /** Like {@link #put}. The caller copies the value to the end. */
+    static byte[] putWithRoom(long startTs, int valueBytes) {
+        return header(PUT, startTs, valueBytes);
     }
 
     /** A version with its value in the family DEFAULT. */

@@ -38,6 +38,7 @@ final class EntryApplier implements StateMachine {
     private final ServingState serving;
     private final PendingProposals proposals;
     private final RowApplier rows;
+    private final StagedFiles files;
     private final PeerMergeState merges;
     private final RegionTransactions txn;
     private final ConsistencyChecker health;
@@ -67,6 +68,7 @@ final class EntryApplier implements StateMachine {
             ServingState serving,
             PendingProposals proposals,
             RowApplier rows,
+            StagedFiles files,
             PeerMergeState merges,
             RegionTransactions txn,
             ConsistencyChecker health,
@@ -76,6 +78,7 @@ final class EntryApplier implements StateMachine {
         this.serving = serving;
         this.proposals = proposals;
         this.rows = rows;
+        this.files = files;
         this.merges = merges;
         this.txn = txn;
         this.health = health;
@@ -113,7 +116,10 @@ final class EntryApplier implements StateMachine {
         return !store.failPoints().hit("terms-repeat");
     }
 
-    /** An entry that commits a merge waits until the source's peer on this Store has applied its preparation. */
+    /**
+     * An entry that commits a merge waits until the source's peer on this Store has applied its preparation. One with files waits
+     * until they are stored.
+     */
     @Override
     public boolean mayApply(Entry entry) {
         if (store.failPoints().hit("applying-held")) {
@@ -125,6 +131,11 @@ final class EntryApplier implements StateMachine {
         RegionEntry command = proposals.proposed(entry);
         if (command == null) {
             command = parse(entry, entry.data());
+        }
+        for (int i = 0; i < command.getRunsCount(); i++) {
+            if (command.getRuns(i).hasFiles() && matchesEpoch(command) && !replica.isWitness()) {
+                return files.areStored(command.getRuns(i).getFiles());
+            }
         }
         return !command.hasCommitMerge() || !matchesEpoch(command) || merges.isReady(command.getCommitMerge());
     }
@@ -179,6 +190,9 @@ final class EntryApplier implements StateMachine {
         if (command.hasSplit()) {
             replica.changes.splitApplied(entry.index());
         }
+        // An idle Region would keep a large entry.
+        parsed = null;
+        parsedBytes = null;
         merges.entryApplied(command, entry.index());
         proposals.finish(proposal, response);
     }
@@ -218,7 +232,7 @@ final class EntryApplier implements StateMachine {
         } else if (command.hasRemoveRange()) {
             rows.removeRange(command.getRemoveRange(), batch);
         } else if (!replica.isWitness()) {
-            rows.apply(command, batch);
+            rows.apply(command, files.take(), batch);
         }
         return response;
     }

@@ -9,6 +9,8 @@ import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.RunFile;
+import org.flotilladb.proto.RunFiles;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except
@@ -124,6 +126,18 @@ public final class RegionLoad {
         written = written.plus(more);
         largeBytes += isVersion ? 0 : valueBytes;
         largeValues += isVersion ? 0 : 1;
+    }
+
+    void ingested(RunFiles files) {
+        RunFile versions = files.getVersions();
+        RunFile large = files.getLargeValues();
+        Size more = new Size(
+                versions.getKeyBytes() + versions.getValueBytes() + large.getKeyBytes() + large.getValueBytes(),
+                versions.getRecords());
+        size = size.plus(more);
+        written = written.plus(more);
+        largeBytes += large.getValueBytes();
+        largeValues += large.getRecords();
     }
 
     /** A deletion does not tell the size of its lock, so it takes the mean. */

@@ -18,6 +18,7 @@ import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
 import org.flotilladb.region.store.mvcc.VersionPruner;
@@ -52,6 +53,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
             WaitForGraph lockWaits,
             LockMemory lockMemory,
             LockAuthority lockAuthority,
+            RunThreads runThreads,
             VersionPruner pruner) {}
 
     /** Applying an entry takes about as long as copying rows of this size. */
@@ -77,6 +79,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     private final PeerMergeState merges;
     private final CommandAdmission admission;
     private final ServingState servingState;
+    private final StagedFiles files;
     private final EntryApplier applier;
 
     /** Null before the first report. */
@@ -99,6 +102,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
                 shared.lockWaits,
                 shared.lockMemory,
                 shared.lockAuthority,
+                shared.runThreads,
                 this::handle);
         reads = new ReplicaReads(replica, txn, safePoint, shared.readStates, store);
         RowApplier rows = new RowApplier(replica.load, txn, safePoint.garbage, droppedRanges, shared.pruner, store);
@@ -110,7 +114,8 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         CommandExecutor commands = new CommandExecutor(txn, proposals, lockCopies, safePoint::allowsRemoval, store);
         admission = new CommandAdmission(replica, reads, safePoint, commands, changes, merges, health, host, store);
         servingState = new ServingState(replica, reads, txn, proposals, admission, shared.cluster, host, store);
-        applier = new EntryApplier(replica, servingState, proposals, rows, merges, txn, health, host, store);
+        files = new StagedFiles(store.data(), shared.runThreads, this::executed);
+        applier = new EntryApplier(replica, servingState, proposals, rows, files, merges, txn, health, host, store);
     }
 
     public long createdNs() {
@@ -144,6 +149,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     /** Closes the peer when the Store stops or the peer has left it. Commands that wait get an error. */
     public void close(String reason) {
         servingState.close(reason);
+        files.discard();
     }
 
     // ---- the replica -----------------------------------------------------------------------------------------------

@@ -47,10 +47,11 @@ final class RowApplier {
         this.store = store;
     }
 
-    void apply(RegionEntry command, KvBatch batch) {
+    /** @param collection has the files of the entry; null if it has none */
+    void apply(RegionEntry command, String collection, KvBatch batch) {
         write(command.getWritesList(), new BitSet(0), batch);
         for (int i = 0; i < command.getRunsCount(); i++) {
-            write(command.getRuns(i), batch);
+            write(command.getRuns(i), collection, batch);
         }
         load.removed(command.getRemovedBytes(), command.getRemovedKeys());
         if (command.getRemovedBytes() > 0) {
@@ -68,6 +69,7 @@ final class RowApplier {
     /** Whether an entry changes no rows but those that it lists, and not the range. The {@link CommandReader} stays correct. */
     static boolean changesOnlyRows(RegionEntry entry) {
         return entry.getWritesCount() > 0
+                || entry.getRunsCount() > 0
                 || entry.getCompactIndex() > 0
                 || entry.getComputeChecksum()
                 || PeerSafePoint.isMove(entry)
@@ -92,6 +94,7 @@ final class RowApplier {
     void writeWithoutLog(MvccCommands.Writes writes) {
         KvBatch batch = store.data().batch();
         write(writes.list(), writes.firstVersions(), batch);
+        writes.runs().forEach(run -> write(run, null, batch));
         store.data().write(batch);
         txn.applied();
     }
@@ -124,11 +127,19 @@ final class RowApplier {
     }
 
     /** First versions make nothing obsolete, so garbage collection need not count them. */
-    private void write(SortedRun run, KvBatch batch) {
+    private void write(SortedRun run, String collection, KvBatch batch) {
         KvBatch inSpan = batch.replacing(
                 MvccKeys.prefix(run.getFirstKey().toByteArray()),
                 MvccKeys.prefix(run.getLastKey().toByteArray()));
         CommandReader reader = store.failPoints().hit("run-not-recent") ? null : txn.reader();
+        if (run.hasFiles()) {
+            inSpan.ingest(collection);
+            load.ingested(run.getFiles());
+            if (reader != null) {
+                reader.ingested(run.getCommitTs());
+            }
+            return;
+        }
         SortedRuns.decode(run, (family, key, value) -> {
             load.wroteValue(family == Family.WRITE, key.length, value.length);
             if (reader != null) {

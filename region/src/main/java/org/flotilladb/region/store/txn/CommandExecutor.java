@@ -92,6 +92,10 @@ public final class CommandExecutor {
             command.answer.accept(rejection);
             return;
         }
+        if (command.lastSteps != null) {
+            command.lastSteps.run();
+            return;
+        }
         boolean isRead = request.hasGet() || request.hasBatchGet() || request.hasScan() || request.hasChanges();
         // Readers also send these. They concern only stored locks, and a copy that they leave behind expires.
         boolean servesRead = request.hasCheckStatus() || request.hasResolveLock();
@@ -154,10 +158,10 @@ public final class CommandExecutor {
     /**
      * Closes the timestamp of a read, if the client continues with reads at a replica. Every commit at or below this
      * timestamp is already in the log: a leader chooses a commit timestamp and appends the entry in one step of the
-     * loop.
+     * loop, unless it writes files in between.
      */
     private void answerRead(PendingCommand command, long readTs, RegionResponse.Builder response) {
-        if (command.request.getContext().getClosesTimestamp()) {
+        if (command.request.getContext().getClosesTimestamp() && !txn.withFiles.hasAnyUpTo(readTs)) {
             txn.raiseMaxTs(readTs);
             response.setClosedIndex(log.closeIndex());
         }

@@ -76,6 +76,11 @@ public final class CommandReader implements KvReader {
         }
     }
 
+    /** Like {@link #apply}, for all versions of an ingested run. */
+    public void ingested(long commitTs) {
+        recentVersions.omit(commitTs);
+    }
+
     /** Sets a timestamp that was allocated after this reader was created. */
     public void setRolledBackBefore(long timestamp) {
         rolledBackBefore = timestamp;

@@ -45,6 +45,9 @@ public final class PendingCommand {
 
     private long blockedSinceNs;
 
+    /** Unless null, runs in place of the whole command. See {@link CommitsWithFiles}. */
+    Runnable lastSteps;
+
     public PendingCommand(RegionRequest request, Consumer<RegionResponse> answer, long arrivedNs) {
         this.request = request;
         this.answer = answer;

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockOwner;
@@ -13,8 +14,10 @@ import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.SortedRun;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
@@ -25,7 +28,7 @@ import org.flotilladb.region.store.txn.RunSearch.Run;
 
 /**
  * One execution of a prewrite request or of a one-phase commit. The checks and the proposal are one step of the loop,
- * so no other command runs between them. A command that had to wait starts again with a new instance. Used by the loop
+ * so no other command runs between them, except for {@link CommitsWithFiles}. A command that had to wait starts again with a new instance. Used by the loop
  * alone, on a leader that serves.
  */
 final class PrewriteCommand {
@@ -55,6 +58,9 @@ final class PrewriteCommand {
     private final List<byte[]> allKeys;
 
     private List<Run> runs = List.of();
+
+    /** The last key of the mutation of the kind RUN; null if there is none. Its first key takes the checks of a single key. */
+    private byte[] sentRunEnd;
 
     /** The mutations outside the runs, and their keys. */
     private final List<Mutation> singles = new ArrayList<>();
@@ -120,14 +126,12 @@ final class PrewriteCommand {
         // The transaction's own records are checked first: a repeated request must get the result of the first one.
         boolean passed = checkLatches()
                 && checkOwnRecords()
+                && checkSentRun()
                 && checkRunsCommit()
                 && checkFences()
                 && checkMemoryLocks()
                 && checkConflicts()
-                && txn.confirms(
-                        command,
-                        request.getGuardsList(),
-                        error -> RegionResponse.newBuilder().setPrewrite(answer.addErrors(error)));
+                && checkGuards();
         if (!passed) {
             return;
         }
@@ -138,6 +142,13 @@ final class PrewriteCommand {
         } else {
             lock();
         }
+    }
+
+    private boolean checkGuards() {
+        return txn.confirms(
+                command,
+                request.getGuardsList(),
+                error -> RegionResponse.newBuilder().setPrewrite(answer.addErrors(error)));
     }
 
     /** Sends the response as it is. */
@@ -171,10 +182,37 @@ final class PrewriteCommand {
             if (why != null) {
                 return end(KeyError.newBuilder().setRefused(why));
             }
-            before = key;
             allKeys.add(key);
+            if (mutation.getKind() == MutationKind.RUN && !readSentRun(mutation, key)) {
+                return false;
+            }
+            before = mutation.getKind() == MutationKind.RUN ? sentRunEnd : key;
         }
         return true;
+    }
+
+    /** Each replica relies on the order and the lengths in the run. */
+    private boolean readSentRun(Mutation run, byte[] firstKey) {
+        boolean isOnlyCommit = request.getOnePhase() && request.getCheckTs() == 0 && request.getReadsCount() == 0;
+        if (!isOnlyCommit || !run.getKey().equals(request.getPrimary())) {
+            return end(KeyError.newBuilder()
+                    .setRefused("invalid RUN: it must be the primary of a one-phase commit without reads to validate"));
+        }
+        try {
+            sentRunEnd = KeyRun.checkedLastKey(run.getValue().toByteArray(), firstKey);
+            return true;
+        } catch (IllegalArgumentException e) {
+            return end(KeyError.newBuilder().setRefused("invalid RUN: " + e.getMessage()));
+        }
+    }
+
+    /** Comes after the own records, because the span of a repeated request is in use, and may have been split. */
+    private boolean checkSentRun() {
+        return sentRunEnd == null
+                || (remaining.size() == keys.size()
+                        && RegionData.contains(txn.region(), sentRunEnd)
+                        && RunSearch.firstUsed(txn, store, request.getPrimary().toByteArray(), sentRunEnd) == null)
+                || end(KeyError.newBuilder().setRefused("the span of the run is in use, or in several Regions"));
     }
 
     /** Collects the keys outside the runs, and checks that no latch blocks them. */
@@ -376,8 +414,8 @@ final class PrewriteCommand {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        for (Run run : store.failPoints().hit("run-not-latched") ? List.<Run>of() : runs) {
-            keys.add(LatchedKey.span(allKeys.get(run.from()), allKeys.get(run.to() - 1)));
+        if (!store.failPoints().hit("run-not-latched")) {
+            latchSpans();
         }
         txn.latches.acquire(keys, hold);
         long commitTs = commitTs(txn.maxTs());
@@ -389,7 +427,13 @@ final class PrewriteCommand {
         }
         hold.commitTs = commitTs;
         MvccCommands.Writes writes = new MvccCommands.Writes();
+        SortedRun sent = null;
         for (Write write : remaining) {
+            if (write.mutation.getKind() == MutationKind.RUN) {
+                byte[] first = write.mutation.getKey().toByteArray();
+                sent = SortedRuns.of(first, sentRunEnd, write.mutation.getValue(), startTs, commitTs);
+                continue;
+            }
             int from = writes.list().size();
             MvccCommands.onePhase(data, write.mutation, startTs, commitTs, writes);
             if (write.newest == null && bringsRow(write.mutation)) {
@@ -397,15 +441,42 @@ final class PrewriteCommand {
             }
         }
         for (Run run : runs) {
-            writes.runs()
-                    .add(SortedRuns.encode(
-                            allKeys.subList(run.from(), run.to()),
-                            request.getMutationsList().subList(run.from(), run.to()),
-                            startTs,
-                            commitTs));
+            List<byte[]> ofRun = allKeys.subList(run.from(), run.to());
+            ByteString rows = SortedRuns.pack(ofRun, request.getMutationsList().subList(run.from(), run.to()));
+            writes.runs().add(SortedRuns.of(ofRun.getFirst(), ofRun.getLast(), rows, startTs, commitTs));
+        }
+        if (sent == null || !txn.withFiles.suits(sent)) {
+            proposeCommit(writes, sent, commitTs);
+            return;
+        }
+        txn.withFiles.add(command, keys, sent, withFiles -> {
+            // The latches have kept the keys as they were. Fences and guards do not depend on latches.
+            boolean passed = (store.failPoints().hit("fence-before-files") || checkFences()) && checkGuards();
+            if (passed) {
+                proposeCommit(writes, withFiles, commitTs);
+            }
+            return passed;
+        });
+    }
+
+    /** @param sent may be null */
+    private void proposeCommit(MvccCommands.Writes writes, SortedRun sent, long commitTs) {
+        if (sent != null) {
+            writes.runs().add(sent);
         }
         store.counters().count(StoreCounter.ONE_PHASE_COMMITS);
         propose(writes, keys, PrewriteResponse.newBuilder().setOnePhaseCommitTs(commitTs));
+    }
+
+    private void latchSpans() {
+        for (int i = 0; sentRunEnd != null && i < singles.size(); i++) {
+            if (singles.get(i).getKind() == MutationKind.RUN) {
+                keys.set(i, LatchedKey.span(keys.get(i).key(), sentRunEnd));
+            }
+        }
+        for (Run run : runs) {
+            keys.add(LatchedKey.span(allKeys.get(run.from()), allKeys.get(run.to() - 1)));
+        }
     }
 
     /** A timestamp above all reads of this Region, and above all that the transaction has read. */
@@ -418,7 +489,9 @@ final class PrewriteCommand {
     }
 
     private static boolean bringsRow(Mutation mutation) {
-        return mutation.getKind() == MutationKind.PUT || mutation.getKind() == MutationKind.INSERT;
+        return mutation.getKind() == MutationKind.PUT
+                || mutation.getKind() == MutationKind.INSERT
+                || mutation.getKind() == MutationKind.RUN;
     }
 
     private void propose(MvccCommands.Writes writes, List<LatchedKey> held, PrewriteResponse.Builder response) {

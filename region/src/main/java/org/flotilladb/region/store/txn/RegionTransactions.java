@@ -16,6 +16,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.MemoryLocks.LockHolder;
 import org.flotilladb.region.store.txn.MemoryLocks.RowLock;
@@ -37,6 +38,7 @@ public final class RegionTransactions {
     final LockHistory history = new LockHistory();
     final LockAuthority authority;
     final LockWaitQueue waitQueue;
+    final CommitsWithFiles withFiles;
     final PeerFences fences;
     final RegionLeader leader;
     private final StoreResources store;
@@ -70,6 +72,7 @@ public final class RegionTransactions {
             WaitForGraph lockWaits,
             LockMemory lockMemory,
             LockAuthority authority,
+            RunThreads runThreads,
             Consumer<PendingCommand> resume) {
         this.leader = leader;
         this.store = store;
@@ -77,6 +80,7 @@ public final class RegionTransactions {
         this.lockMemory = lockMemory;
         this.authority = authority;
         this.waitQueue = new LockWaitQueue(leader, latches, memoryLocks, lockWaits, resume);
+        this.withFiles = new CommitsWithFiles(this, store, runThreads, resume);
         this.fences = new PeerFences(store.failPoints());
     }
 
@@ -207,6 +211,7 @@ public final class RegionTransactions {
     }
 
     public void rejectWaiting(RegionResponse error) {
+        withFiles.reject(error);
         waitQueue.drain().forEach(command -> command.answer.accept(error));
     }
 
@@ -218,6 +223,7 @@ public final class RegionTransactions {
                     .forEach(this::overdue);
         }
         waitQueue.expire(nowNs);
+        withFiles.continueWritten();
     }
 
     private void overdue(LockHolder holder) {
@@ -246,7 +252,7 @@ public final class RegionTransactions {
     }
 
     public boolean needsTicks() {
-        return !waitQueue.isEmpty() || memoryLocks.size() > 0;
+        return !waitQueue.isEmpty() || memoryLocks.size() > 0 || !withFiles.isEmpty();
     }
 
     public void unlatch(List<LatchedKey> keys) {

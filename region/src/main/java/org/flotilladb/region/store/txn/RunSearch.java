@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
@@ -75,25 +76,27 @@ final class RunSearch {
 
     /** Returns where the keys from one position on reach a key that is in use, or {@code to}. */
     private int endOfFree(int from, int to) {
-        byte[] start = keys.get(from);
-        byte[] lower = MvccKeys.prefix(start);
-        byte[] upper = MvccKeys.prefixEnd(MvccKeys.prefix(keys.get(to - 1)));
+        byte[] used = firstUsed(txn, store, keys.get(from), keys.get(to - 1));
+        int at = used == null ? to : Collections.binarySearch(keys, used, Arrays::compareUnsigned);
+        return at < 0 ? -at - 1 : at;
+    }
+
+    /** Returns the lowest key from the first to the last one that has a version, a lock or a latch, or null. */
+    static byte[] firstUsed(RegionTransactions txn, StoreResources store, byte[] first, byte[] last) {
+        byte[] lower = MvccKeys.prefix(first);
+        byte[] upper = MvccKeys.prefixEnd(MvccKeys.prefix(last));
         Pair version = store.failPoints().hit("run-over-versions")
                 ? null
                 : store.data().first(Family.WRITE, lower, upper);
         Pair lock =
                 store.failPoints().hit("run-over-locks") ? null : txn.reader().first(Family.LOCK, lower, upper);
-        int end = to;
-        for (byte[] used : Arrays.asList(
-                version == null ? null : MvccKeys.userKey(version.key()),
-                lock == null ? null : MvccKeys.userKey(lock.key()),
-                txn.memoryLocks.firstFrom(start),
-                store.failPoints().hit("run-over-latches") ? null : txn.latches.firstFrom(start))) {
-            if (used != null) {
-                int at = Collections.binarySearch(keys, used, Arrays::compareUnsigned);
-                end = Math.min(end, at < 0 ? -at - 1 : at);
-            }
-        }
-        return end;
+        return Stream.of(
+                        version == null ? null : MvccKeys.userKey(version.key()),
+                        lock == null ? null : MvccKeys.userKey(lock.key()),
+                        txn.memoryLocks.firstFrom(first),
+                        store.failPoints().hit("run-over-latches") ? null : txn.latches.firstFrom(first))
+                .filter(used -> used != null && Arrays.compareUnsigned(used, last) <= 0)
+                .min(Arrays::compareUnsigned)
+                .orElse(null);
     }
 }

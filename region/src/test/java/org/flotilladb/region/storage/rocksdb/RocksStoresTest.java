@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /** Cases that need a real disk: killed processes, restored files, and directories with other files. */
@@ -336,7 +337,7 @@ class RocksStoresTest {
             DatabaseRepair.noteDamage(data, "a test");
             assertTrue(DatabaseRepair.isNoted(data));
             SstStaging staging = new SstStaging(data.resolveSibling("data.incoming"), null);
-            try (KvStore.Collection empty = staging.begin("snapshot", () -> {})) {
+            try (KvStore.Collection empty = staging.begin("snapshot", family -> new Options(), () -> {})) {
                 empty.finish();
             }
             assertEquals(List.of("snapshot"), staging.names());

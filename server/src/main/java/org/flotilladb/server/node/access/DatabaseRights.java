@@ -2,6 +2,7 @@ package org.flotilladb.server.node.access;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.driver.keyspace.KeyScope;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Claim;
@@ -9,7 +10,6 @@ import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.Mutation;
-import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.ReadRange;
@@ -149,9 +149,21 @@ final class DatabaseRights implements AccessRights {
     }
 
     private boolean contains(Mutation mutation) {
-        return mutation.getKind() == MutationKind.DROP_RANGE
-                ? contains(mutation.getKey(), mutation.getValue())
-                : contains(mutation.getKey());
+        return switch (mutation.getKind()) {
+            case DROP_RANGE -> contains(mutation.getKey(), mutation.getValue());
+            case RUN -> containsRun(mutation);
+            default -> contains(mutation.getKey());
+        };
+    }
+
+    private boolean containsRun(Mutation run) {
+        try {
+            ByteString last = ByteString.copyFrom(KeyRun.checkedLastKey(
+                    run.getValue().toByteArray(), run.getKey().toByteArray()));
+            return prefixes.stream().anyMatch(prefix -> run.getKey().startsWith(prefix) && last.startsWith(prefix));
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     private boolean permits(LockKeysRequest request) {

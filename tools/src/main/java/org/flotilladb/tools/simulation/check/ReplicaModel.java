@@ -10,12 +10,14 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.proto.Family;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
+import org.flotilladb.proto.RunFile;
 import org.flotilladb.proto.SortedRun;
 import org.flotilladb.proto.SplitRequest;
 import org.flotilladb.raft.ConfChange;
@@ -185,12 +187,21 @@ final class ReplicaModel {
         MvccCommands.Writes writes = new MvccCommands.Writes();
         writes.list().addAll(command.getWritesList());
         for (SortedRun run : command.getRunsList()) {
+            addFile(run.getFiles().getVersions(), Family.FAMILY_WRITE, writes);
+            addFile(run.getFiles().getLargeValues(), Family.FAMILY_DEFAULT, writes);
             SortedRuns.decode(
                     run,
                     (family, key, value) -> writes.put(
                             family == KvStore.Family.WRITE ? Family.FAMILY_WRITE : Family.FAMILY_DEFAULT, key, value));
         }
         return writes.list();
+    }
+
+    /** The files of a simulated store have the format of {@link KvStore#fileOf}. */
+    private static void addFile(RunFile file, Family family, MvccCommands.Writes writes) {
+        for (KeyRun.Reader records = new KeyRun.Reader(file.getContent().toByteArray()); records.next(); ) {
+            writes.put(family, records.key(), records.value());
+        }
     }
 
     private static void remove(Group group, ReadRange range) {

@@ -1,16 +1,20 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -19,7 +23,7 @@ import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class VersionSeekerTest {
+class ReusedIteratorTest {
     private static final int KEYS = 20_000;
 
     @TempDir
@@ -56,6 +60,46 @@ class VersionSeekerTest {
         }
     }
 
+    @Test
+    void snapshotHasItsLocksWhileTheirFamilyEmptiesAndFills() {
+        Random random = new Random(Long.getLong("flotilla.seed", 1));
+        byte[] key = key(1);
+        ArrayDeque<Map.Entry<KvSnapshot, Boolean>> open = new ArrayDeque<>();
+        try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20))) {
+            boolean isLocked = false;
+            for (int step = 0; step < 3000; step++) {
+                KvBatch batch = store.batch();
+                switch (random.nextInt(40)) {
+                    case 0, 1 -> {
+                        batch.put(Family.LOCK, key, key);
+                        isLocked = true;
+                    }
+                    case 2, 3, 4, 5 -> {
+                        batch.delete(Family.LOCK, key);
+                        isLocked = false;
+                    }
+                    case 6 -> {
+                        byte[] file = store.fileOf(Family.LOCK, rows -> rows.accept(key, key));
+                        store.stage("locks", Map.of(Family.LOCK, ByteBuffer.wrap(file)));
+                        batch.ingest("locks");
+                        isLocked = true;
+                    }
+                    default -> IntStream.range(0, random.nextInt(30)).forEach(tick -> store.tick());
+                }
+                store.write(batch);
+                open.add(Map.entry(store.snapshot(), isLocked));
+                for (Map.Entry<KvSnapshot, Boolean> each : open) {
+                    assertEquals(each.getValue(), each.getKey().get(Family.LOCK, key) != null, "step " + step);
+                    assertEquals(each.getValue(), each.getKey().first(Family.LOCK, key(0), key(2)) != null);
+                }
+                if (open.size() > 3) {
+                    open.remove().getKey().close();
+                }
+            }
+            open.forEach(each -> each.getKey().close());
+        }
+    }
+
     private static void change(KvStore store, NavigableMap<byte[], byte[]> rows, Random random) {
         KvBatch batch = store.batch();
         for (int i = 0; i < KEYS / 4; i++) {
@@ -89,6 +133,14 @@ class VersionSeekerTest {
             } else {
                 assertArrayEquals(expected.getKey(), found.key());
                 assertArrayEquals(expected.getValue(), found.value());
+            }
+            try (KvCursor scan = snapshot.ascending(Family.WRITE, key(number), upper)) {
+                boolean more = scan.seek(key(number));
+                for (byte[] key : rows.subMap(key(number), upper).keySet()) {
+                    assertArrayEquals(key, more ? scan.key() : null);
+                    more = scan.next();
+                }
+                assertFalse(more);
             }
         }
     }
