@@ -100,7 +100,7 @@ public final class RowReader {
     }
 
     /** Reads a block of one to eight bytes as a signed number. */
-    long shortBlock() {
+    public long shortBlock() {
         int end = count() + at;
         long value = bytes[at++];
         while (at < end) {

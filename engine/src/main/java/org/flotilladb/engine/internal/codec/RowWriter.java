@@ -1,12 +1,13 @@
 package org.flotilladb.engine.internal.codec;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
 
 /** Encodes one row. Not thread-safe. */
 public final class RowWriter {
-    private static final int FIRST_BYTES = 64;
+    private static final int FIRST_BYTES = 128;
     private static final int UNIT_BYTES = 2;
 
     private byte[] bytes = new byte[FIRST_BYTES];
@@ -90,6 +91,15 @@ public final class RowWriter {
 
     public int size() {
         return size;
+    }
+
+    /** The bytes so far, until the next change. */
+    public ByteBuffer view() {
+        return ByteBuffer.wrap(bytes, 0, size);
+    }
+
+    public void clear() {
+        size = 0;
     }
 
     public byte[] toBytes() {

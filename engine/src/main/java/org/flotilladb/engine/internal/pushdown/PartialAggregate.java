@@ -12,8 +12,14 @@ import org.h2.value.ValueNumeric;
 final class PartialAggregate {
     private final RowAggregate.Kind kind;
     private long count;
-    private long wholeSum;
-    /** The part of the sum that {@link #wholeSum} cannot hold, or null. */
+
+    /** Without its decimal point. */
+    private long smallSum;
+
+    /** That of {@link #smallSum}; -1 while it has only integers, or nothing. */
+    private int smallScale = -1;
+
+    /** The part of the sum that {@link #smallSum} cannot hold, or null. */
     private BigDecimal decimalSum;
 
     private Value extreme = ValueNull.INSTANCE;
@@ -49,16 +55,29 @@ final class PartialAggregate {
     }
 
     private void addToSum(Value value) {
-        if (value.getValueType() != Value.NUMERIC) {
-            long number = value.getLong();
-            long sum = wholeSum + number;
-            boolean overflows = ((wholeSum ^ sum) & (number ^ sum)) < 0;
-            if (!overflows) {
-                wholeSum = sum;
-                return;
-            }
+        if (value.getValueType() == Value.NUMERIC || smallScale >= 0 || !addsSmall(value.getLong())) {
+            addLarge(value.getBigDecimal());
         }
-        decimalSum = decimalSum == null ? value.getBigDecimal() : decimalSum.add(value.getBigDecimal());
+    }
+
+    /** Adds to a SUM. The values of a column usually have one scale. */
+    void add(RowColumns.SmallDecimal value) {
+        count++;
+        smallScale = smallScale < 0 && smallSum == 0 ? value.scale : smallScale;
+        if (value.scale != smallScale || !addsSmall(value.unscaled)) {
+            addLarge(BigDecimal.valueOf(value.unscaled, value.scale));
+        }
+    }
+
+    private boolean addsSmall(long number) {
+        long sum = smallSum + number;
+        boolean overflows = ((smallSum ^ sum) & (number ^ sum)) < 0;
+        smallSum = overflows ? smallSum : sum;
+        return !overflows;
+    }
+
+    private void addLarge(BigDecimal number) {
+        decimalSum = decimalSum == null ? number : decimalSum.add(number);
     }
 
     /** Appends the number of values, and their sum, minimum or maximum. */
@@ -68,8 +87,10 @@ final class PartialAggregate {
     }
 
     private Value sum() {
-        return decimalSum == null
-                ? ValueBigint.get(wholeSum)
-                : ValueNumeric.get(decimalSum.add(BigDecimal.valueOf(wholeSum)));
+        if (decimalSum == null && smallScale < 0) {
+            return ValueBigint.get(smallSum);
+        }
+        BigDecimal small = BigDecimal.valueOf(smallSum, Math.max(0, smallScale));
+        return ValueNumeric.get(decimalSum == null ? small : decimalSum.add(small));
     }
 }

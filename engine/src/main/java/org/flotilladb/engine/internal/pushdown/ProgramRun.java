@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +28,6 @@ public final class ProgramRun implements RowProgram {
     /** The estimated memory of a returned row or a partial aggregate, without keys and values. */
     private static final int OVERHEAD_BYTES = 64;
 
-    private static final ByteBuffer ONLY_GROUP = ByteBuffer.allocate(0);
-
     /** @param others the aggregates of the later rows of the group; empty if there can be none */
     private record Returned(byte[] key, byte[] row, PartialAggregate[] others) {}
 
@@ -43,7 +42,12 @@ public final class ProgramRun implements RowProgram {
     /** Null unless the program has an order. */
     private final BestRows<Returned> best;
 
+    /** Those of the present row. Where one is null, the next array has it. */
     private final Value[] arguments;
+
+    private final RowColumns.SmallDecimal[] smallArguments;
+    private final RowExpression[] groupBy;
+    private final RowWriter groupKey = new RowWriter();
     private final List<Returned> returned = new ArrayList<>();
     private final Map<ByteBuffer, PartialAggregate[]> groups = new HashMap<>();
     /** The group of the last row, which saves the look-up for queries without GROUP BY. */
@@ -70,6 +74,9 @@ public final class ProgramRun implements RowProgram {
                         .allMatch(each -> each.kind() == RowAggregate.Kind.COUNT
                                 && each.argument().isAlwaysTrue());
         this.arguments = new Value[aggregates.length];
+        this.smallArguments = new RowColumns.SmallDecimal[aggregates.length];
+        Arrays.setAll(smallArguments, i -> new RowColumns.SmallDecimal());
+        this.groupBy = program.groupBy().toArray(new RowExpression[0]);
     }
 
     /** @throws IllegalArgumentException if the bytes are no valid program */
@@ -148,14 +155,17 @@ public final class ProgramRun implements RowProgram {
     private void addToGroup(byte[] key, byte[] row) {
         require(key.length + row.length <= MAX_GROUPED_ROW_BYTES || !copiesValues(), "a row that is too large");
         for (int i = 0; i < aggregates.length; i++) {
-            arguments[i] = aggregates[i].evaluate(columns);
+            arguments[i] = aggregates[i].evaluate(columns, smallArguments[i]);
         }
-        ByteBuffer groupKey = groupKey();
-        PartialAggregate[] group = lastGroup != null && program.groupBy().isEmpty() ? lastGroup : groups.get(groupKey);
+        groupKey.clear();
+        for (RowExpression each : groupBy) {
+            each.copy(columns, groupKey);
+        }
+        PartialAggregate[] group = lastGroup != null && groupBy.length == 0 ? lastGroup : groups.get(groupKey.view());
         if (group == null) {
             group = addRow(key, project(row), aggregates.length);
-            groups.put(groupKey, group);
-            sizeBytes += groupKey.capacity();
+            groups.put(ByteBuffer.wrap(groupKey.toBytes()), group);
+            sizeBytes += groupKey.size();
         } else {
             addArguments(group);
         }
@@ -172,6 +182,10 @@ public final class ProgramRun implements RowProgram {
     private void addArguments(PartialAggregate[] group) {
         for (int i = 0; i < group.length; i++) {
             Value value = arguments[i];
+            if (value == null) {
+                group[i].add(smallArguments[i]);
+                continue;
+            }
             sizeBytes += group[i].add(value);
             if (aggregates[i].kind() == RowAggregate.Kind.SUM
                     && value != ValueNull.INSTANCE
@@ -179,17 +193,6 @@ public final class ProgramRun implements RowProgram {
                 magnitude += Math.abs(value.getLong());
             }
         }
-    }
-
-    private ByteBuffer groupKey() {
-        if (program.groupBy().isEmpty()) {
-            return ONLY_GROUP;
-        }
-        RowWriter out = new RowWriter();
-        for (RowExpression key : program.groupBy()) {
-            key.copy(columns, out);
-        }
-        return ByteBuffer.wrap(out.toBytes());
     }
 
     private byte[] project(byte[] row) {

@@ -33,8 +33,11 @@ record RowAggregate(Kind kind, RowExpression argument) {
         require(isValid, "an aggregate of an unsupported type");
     }
 
-    /** The value that a row contributes. */
-    Value evaluate(RowColumns row) {
+    /** The value that a row contributes, or null if it is in {@code small}. */
+    Value evaluate(RowColumns row, RowColumns.SmallDecimal small) {
+        if (kind == Kind.SUM && argument.readsSmallDecimal(row, small)) {
+            return null;
+        }
         if (kind == Kind.COUNT) {
             return argument.isNull(row) ? ValueNull.INSTANCE : ValueBoolean.TRUE;
         }

@@ -72,6 +72,30 @@ class RowColumns {
         return decoded;
     }
 
+    /** Reads a NUMERIC whose digits fit a long, without an object. Returns false for all other values. */
+    boolean readsSmallDecimal(int column, SmallDecimal target) {
+        int position = layout.position(column);
+        if (position >= storedCount || bytes[offset(position)] != Value.NUMERIC) {
+            return false;
+        }
+        in.moveTo(offsets[position] + 1);
+        long scale = in.signed();
+        if (scale < 0 || scale > SmallDecimal.MAX_SCALE || in.peek() == 0 || in.peek() > Long.BYTES) {
+            return false;
+        }
+        target.scale = (int) scale;
+        target.unscaled = in.shortBlock();
+        return true;
+    }
+
+    /** The place for one such value after another. */
+    static final class SmallDecimal {
+        static final int MAX_SCALE = 18;
+
+        long unscaled;
+        int scale;
+    }
+
     private Value decode(int column) {
         int position = layout.position(column);
         if (position >= storedCount) {

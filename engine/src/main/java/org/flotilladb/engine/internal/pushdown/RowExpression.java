@@ -189,6 +189,11 @@ final class RowExpression {
         return operator == Operator.COLUMN ? row.isNull(column) : evaluate(row) == ValueNull.INSTANCE;
     }
 
+    /** Returns false if the caller must {@link #evaluate} this expression. */
+    boolean readsSmallDecimal(RowColumns row, RowColumns.SmallDecimal target) {
+        return operator == Operator.COLUMN && type == Value.NUMERIC && row.readsSmallDecimal(column, target);
+    }
+
     /** Appends the encoded value for a row. */
     void copy(RowColumns row, RowWriter out) {
         if (operator == Operator.COLUMN) {
