@@ -34,7 +34,9 @@ public final class DecodedText extends Reader {
     private boolean rejectsZero;
 
     private long line = 1;
-    private char previous;
+
+    /** Of the last call. */
+    private char last;
 
     /** Its message names the line and the encoding. The caller adds how to name another one. */
     public static final class UndecodableException extends IOException {
@@ -88,16 +90,22 @@ public final class DecodedText extends Reader {
         int count = in.read(buffer, offset, length);
         for (int i = offset; i < offset + count; i++) {
             char c = buffer[i];
-            if ((c == INVALID && !Character.isHighSurrogate(previous)) || (c == 0 && rejectsZero)) {
-                throw new UndecodableException(line, charset);
+            if (c <= '\r' || c == INVALID) {
+                check(c, i == offset ? last : buffer[i - 1]);
             }
-            if (c == '\r' || (c == '\n' && previous != '\r')) {
-                line++;
-                rejectsZero &= previous == 0;
-            }
-            previous = c;
         }
+        last = count > 0 ? buffer[offset + count - 1] : last;
         return count;
+    }
+
+    private void check(char c, char previous) throws UndecodableException {
+        if ((c == INVALID && !Character.isHighSurrogate(previous)) || (c == 0 && rejectsZero)) {
+            throw new UndecodableException(line, charset);
+        }
+        if (c == '\r' || (c == '\n' && previous != '\r')) {
+            line++;
+            rejectsZero &= previous == 0;
+        }
     }
 
     @Override

@@ -21,9 +21,22 @@ public final class BatchWriter<T> implements AutoCloseable {
     /** A single row may be larger. It is then the only pending batch. */
     private static final long MAX_PENDING_BYTES = 12 << 20;
 
+    /** A later table of a dump may take runs again. */
+    private static final int MAX_DOUBLINGS = 4;
+
     /** Runs one transaction. */
     public interface Commit<T> {
         void run(List<T> batch) throws SQLException;
+    }
+
+    /** Runs a transaction that has its own rows. */
+    public interface Transaction {
+        void run() throws SQLException;
+    }
+
+    /** Tries to commit the rows of several batches as one sorted run. Returns false if it has committed nothing. */
+    public interface RunAttempt<T> {
+        boolean commits(List<T> rows) throws SQLException;
     }
 
     private record Pending(CompletableFuture<Void> outcome, long sizeBytes) {}
@@ -38,7 +51,30 @@ public final class BatchWriter<T> implements AutoCloseable {
     private int batchKeys;
     private long batchBytes;
 
+    /** Null if each batch is a transaction. */
+    private final RunAttempt<T> runs;
+
+    /** Full batches that wait for others. */
+    private List<List<T>> gathered = new ArrayList<>();
+
+    private long gatheredBytes;
+
+    /** How many groups of batches follow without an attempt. It doubles with each refusal. Only the writing thread uses these two. */
+    private long withoutAttempt;
+
+    private int refusals;
+
     public BatchWriter(int threads, Commit<T> commit) {
+        this(threads, commit, null);
+    }
+
+    /** Commits on one thread. */
+    public BatchWriter(Commit<T> commit, RunAttempt<T> runs) {
+        this(1, commit, runs);
+    }
+
+    private BatchWriter(int threads, Commit<T> commit, RunAttempt<T> runs) {
+        this.runs = runs;
         this.threads = threads;
         this.commit = commit;
         this.workers = new Workers("flotilla-load", threads);
@@ -54,7 +90,10 @@ public final class BatchWriter<T> implements AutoCloseable {
         batchKeys += keys;
         batchBytes += sizeBytes;
         boolean isFull = batchKeys + keys > MAX_KEYS || batchBytes >= MAX_BYTES;
-        if (isFull) {
+        // The sizes are those of objects on the heap, about twice those in a run.
+        if (isFull && runs != null && keys == 1 && gatheredBytes + batchBytes < 2L * RunWriter.RUN_BYTES) {
+            gather();
+        } else if (isFull) {
             endBatch();
         }
         return isFull;
@@ -62,23 +101,55 @@ public final class BatchWriter<T> implements AutoCloseable {
 
     /** Lets the next row begin another transaction. */
     public void endBatch() throws SQLException {
-        if (batch.isEmpty()) {
-            return;
+        gather();
+        List<List<T>> batches = gathered;
+        if (!batches.isEmpty()) {
+            start(() -> commitAll(batches), gatheredBytes);
+            gathered = new ArrayList<>();
+            gatheredBytes = 0;
         }
-        while (!pending.isEmpty() && (pending.size() == threads || pendingBytes + batchBytes > MAX_PENDING_BYTES)) {
+    }
+
+    private void gather() {
+        if (!batch.isEmpty()) {
+            gathered.add(batch);
+            gatheredBytes += batchBytes;
+            batch = new ArrayList<>();
+            batchKeys = 0;
+            batchBytes = 0;
+        }
+    }
+
+    private void commitAll(List<List<T>> batches) throws SQLException {
+        if (batches.size() > 1 && withoutAttempt-- <= 0) {
+            if (runs.commits(batches.stream().flatMap(List::stream).toList())) {
+                refusals = 0;
+                return;
+            }
+            withoutAttempt = (1L << Math.min(refusals++, MAX_DOUBLINGS)) - 1;
+        }
+        for (List<T> each : batches) {
+            commit.run(each);
+        }
+    }
+
+    /** Lets a transaction follow the rows so far, like a batch of this size. */
+    public void addTransaction(Transaction transaction, long sizeBytes) throws SQLException {
+        endBatch();
+        start(transaction, sizeBytes);
+    }
+
+    private void start(Transaction transaction, long sizeBytes) throws SQLException {
+        while (!pending.isEmpty() && (pending.size() == threads || pendingBytes + sizeBytes > MAX_PENDING_BYTES)) {
             awaitOldest();
         }
-        List<T> rows = batch;
         pending.add(new Pending(
                 workers.call(() -> {
-                    commit.run(rows);
+                    transaction.run();
                     return null;
                 }),
-                batchBytes));
-        pendingBytes += batchBytes;
-        batch = new ArrayList<>();
-        batchKeys = 0;
-        batchBytes = 0;
+                sizeBytes));
+        pendingBytes += sizeBytes;
     }
 
     /** Returns when all rows are committed. */

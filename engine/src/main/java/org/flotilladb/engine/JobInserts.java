@@ -34,6 +34,32 @@ public interface JobInserts {
      */
     record RefusedRow(int index, SQLException cause) {}
 
+    /** Turns parameters into stored rows without the session. Safe for many threads. */
+    interface Encoder {
+        /** Returns null if the row needs an INSERT, for example to find its error. */
+        EncodedRow encode(Object[] row);
+
+        /** Whether one row may follow the other in a run. It always may unless the primary key gives the rows their numbers. */
+        boolean ascend(EncodedRow row, EncodedRow next);
+    }
+
+    @SuppressWarnings("ArrayRecordComponent")
+    record EncodedRow(long number, byte[] value) {}
+
+    /** Returns null if each row needs an INSERT: the table has further indexes, checks or triggers, or the session is at a node. */
+    default Encoder encoder(Insert insert) throws SQLException {
+        return null;
+    }
+
+    /**
+     * Commits encoded rows as a sorted run, with the result of {@link #commit}. Returns false, and commits nothing, if the definition of
+     * the table has changed, or the span of the rows is not unused.
+     */
+    default boolean commitRun(Insert insert, Encoder encoder, List<EncodedRow> rows, OwnedJob job, byte[] checkpoint)
+            throws SQLException {
+        return false;
+    }
+
     /** The rows of one statement share H2's costs for a statement. */
     static int rowsPerStatement(int columns) {
         return Math.max(1, 500 / Math.max(1, columns));

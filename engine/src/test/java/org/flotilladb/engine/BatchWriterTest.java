@@ -3,10 +3,12 @@ package org.flotilladb.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BatchWriterTest {
@@ -35,5 +37,26 @@ class BatchWriterTest {
             assertSame(failure, assertThrows(SQLException.class, () -> writer.add(2, BatchWriter.MAX_KEYS, 1)));
         }
         assertEquals(List.of(List.of(1)), committed);
+    }
+
+    @Test
+    void batchesOfARefusedRunAreCommittedOneByOne() throws SQLException {
+        List<Integer> committed = new ArrayList<>();
+        List<Integer> attempts = new ArrayList<>();
+        BatchWriter.Commit<Integer> small = batch -> {
+            assertTrue(batch.size() <= BatchWriter.MAX_KEYS);
+            committed.addAll(batch);
+        };
+        BatchWriter.RunAttempt<Integer> runs =
+                rows -> attempts.add(rows.size()) && attempts.size() % 3 == 0 && committed.addAll(rows);
+        try (BatchWriter<Integer> writer = new BatchWriter<>(small, runs)) {
+            for (int row = 0; row < 200_000; row++) {
+                writer.add(row, 1, RunWriter.RUN_BYTES / 10_000);
+            }
+            writer.flush();
+        }
+        assertEquals(IntStream.range(0, 200_000).boxed().toList(), committed);
+        assertTrue(attempts.size() > 3 && attempts.size() < 9, attempts::toString);
+        assertTrue(attempts.getFirst() > BatchWriter.MAX_KEYS);
     }
 }

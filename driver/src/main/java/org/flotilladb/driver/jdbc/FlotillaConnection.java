@@ -161,7 +161,7 @@ public final class FlotillaConnection implements Connection {
     }
 
     /** Runs an operation that is no statement of the user, with the network timeout. */
-    private <T> T runExclusively(StatementExecutor.Work<T> work) throws SQLException {
+    <T> T runExclusively(StatementExecutor.Work<T> work) throws SQLException {
         session();
         return statements.run(null, 0, networkTimeoutMs, this::networkTimedOut, work);
     }
@@ -479,11 +479,7 @@ public final class FlotillaConnection implements Connection {
             return type.cast(session().backups());
         }
         if (type == JobInserts.class) {
-            JobInserts inserts = (sql, rows, job, checkpoint) -> runExclusively(() -> {
-                session.jobInserts().commit(sql, rows, job, checkpoint);
-                return null;
-            });
-            return type.cast(inserts);
+            return type.cast(new ExclusiveInserts(this, session().jobInserts()));
         }
         return type == DatabaseJobs.class ? type.cast(session.jobs()) : h2().unwrap(type);
     }

@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.base.threads.Mishaps;
@@ -305,6 +306,12 @@ final class RegionKeyTransaction implements StatementTransaction {
     @Override
     public void insert(byte[] key, byte[] value) {
         buffered(key, () -> transaction.insert(key, value));
+    }
+
+    @Override
+    public void insertRun(KeyRun run) {
+        scope.requireWrite(run.lastKey());
+        buffered(run.firstKey(), () -> transaction.insertRun(run));
     }
 
     @Override

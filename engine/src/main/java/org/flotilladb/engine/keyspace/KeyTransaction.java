@@ -1,6 +1,9 @@
 package org.flotilladb.engine.keyspace;
 
+import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
 
 /**
  * A transaction on the key space. Its reads return the versions at a timestamp, merged with its own buffered writes. The path of SQL
@@ -50,6 +53,21 @@ public interface KeyTransaction {
      * CONFLICT. The key must also be absent in this transaction's own view.
      */
     void insert(byte[] key, byte[] value);
+
+    /**
+     * Buffers many new keys at a fraction of the cost of {@link #insert}. The transaction must not use their span again. This call or the commit
+     * fails with UNCONFIRMED if the shortcut is not possible, for example because their span has had another key, or is in several
+     * Regions. Nothing is committed then, and the caller writes the keys one by one.
+     */
+    default void insertRun(KeyRun run) {
+        if (scan(run.firstKey(), Arrays.copyOf(run.lastKey(), run.lastKey().length + 1), false, 1)
+                .next()) {
+            throw new KeySpaceException(FailureKind.UNCONFIRMED, "The span of the sorted run is in use.");
+        }
+        for (KeyRun.Reader keys = run.reader(); keys.next(); ) {
+            insert(keys.key(), keys.value());
+        }
+    }
 
     /** Buffers a deletion. */
     void delete(byte[] key);

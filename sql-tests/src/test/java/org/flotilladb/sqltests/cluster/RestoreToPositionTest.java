@@ -169,7 +169,7 @@ class RestoreToPositionTest {
     }
 
     /** Returns the first column. Repeats the statement after the errors that a kill may cause. */
-    private static List<String> repeat(Connection connection, String sql) throws SQLException {
+    static List<String> repeat(Connection connection, String sql) throws SQLException {
         while (true) {
             try (Statement statement = connection.createStatement()) {
                 List<String> values = new ArrayList<>();

@@ -32,7 +32,7 @@ final class RowInserter implements AutoCloseable {
     /** The tables whose identity columns have been moved past their rows since the last explicit value. */
     private final Set<DumpTable> advanced = new HashSet<>();
 
-    private final BatchWriter<Row> batches = new BatchWriter<>(1, this::commit);
+    private final BatchWriter<Row> batches = new BatchWriter<>(this::commit, this::commitsRun);
     private RowShape shape;
 
     @SuppressWarnings("ArrayRecordComponent")
@@ -161,7 +161,22 @@ final class RowInserter implements AutoCloseable {
         batches.flush();
     }
 
-    /** Runs on the thread of the writer. */
+    /** Runs on the thread of the writer, like the next method. */
+    private boolean commitsRun(List<Row> rows) {
+        RowShape common = rows.getFirst().shape();
+        try {
+            boolean isCommitted = job != null
+                    && job.insertRun(
+                            insert(common), rows.stream().map(Row::parameters).toList());
+            common.table().loadedRowCount += isCommitted ? rows.size() : 0;
+            return isCommitted;
+        } catch (SQLException e) {
+            throw TargetDatabase.failure(e, rows.getFirst().line());
+        } catch (KeySpaceException e) {
+            throw new DumpException(rows.getFirst().line(), e.getMessage());
+        }
+    }
+
     private void commit(List<Row> batch) {
         RowShape common = batch.get(0).shape();
         Insert insert = insert(common);

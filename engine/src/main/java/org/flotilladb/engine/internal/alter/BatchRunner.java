@@ -1,9 +1,8 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.OwnedJob;
@@ -68,11 +67,12 @@ final class BatchRunner {
 
     void run(Batch batch) throws SQLException {
         ConflictBackoff.repeat(
-                MAX_ATTEMPTS, e -> IS_CONFLICT.test(e) || (IS_TOO_LARGE.test(e) && halvesBatch()), () -> {
-                    job.checkRunning();
-                    commit(batch);
-                    return null;
-                });
+                MAX_ATTEMPTS, e -> IS_CONFLICT.test(e) || (IS_TOO_LARGE.test(e) && halvesBatch()), () -> commit(batch));
+    }
+
+    /** Like {@link #run}, for a batch that has its own size. */
+    void runWhole(Batch batch) throws SQLException {
+        ConflictBackoff.repeat(MAX_ATTEMPTS, IS_CONFLICT, () -> commit(batch));
     }
 
     private boolean halvesBatch() {
@@ -81,7 +81,8 @@ final class BatchRunner {
         return isPossible;
     }
 
-    private void commit(Batch batch) throws SQLException {
+    private Void commit(Batch batch) throws SQLException {
+        job.checkRunning();
         ChangeCheckpoint next = state.copy();
         KeyTransaction transaction = transactions.reader();
         boolean isCommitted = false;
@@ -97,23 +98,18 @@ final class BatchRunner {
         }
         state = next;
         commits.incrementAndGet();
+        return null;
     }
 
     /** Writes keys that the job would write again after a crash, so without a checkpoint. Several threads may call it at the same time. */
-    void put(List<Map.Entry<byte[], byte[]>> entries) {
+    void put(Consumer<KeyTransaction> writes) {
         try (OwnedJob.Step step = job.step()) {
             transactions.run(transaction -> {
                 job.confirmOwner(transaction);
-                entries.forEach(entry -> transaction.put(entry.getKey(), entry.getValue()));
+                writes.accept(transaction);
                 return 0;
             });
             commits.incrementAndGet();
-        } catch (KeySpaceException e) {
-            if (!IS_TOO_LARGE.test(e) || entries.size() == 1) {
-                throw e;
-            }
-            put(entries.subList(0, entries.size() / 2));
-            put(entries.subList(entries.size() / 2, entries.size()));
         }
     }
 

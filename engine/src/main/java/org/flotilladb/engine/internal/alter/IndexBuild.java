@@ -4,8 +4,8 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
-import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.RunWriter;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
@@ -90,7 +90,7 @@ final class IndexBuild {
     }
 
     private void write(Iterator<Map.Entry<byte[], byte[]>> sorted) throws SQLException {
-        try (BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(WRITERS, batches::put)) {
+        try (RunWriter writer = new RunWriter(WRITERS, batches::put)) {
             long written = 0;
             for (Map.Entry<byte[], byte[]> entry = nextOf(sorted), next; entry != null; entry = next, written++) {
                 for (next = nextOf(sorted);
@@ -98,7 +98,7 @@ final class IndexBuild {
                         next = nextOf(sorted)) {
                     entry = owner(entry, next);
                 }
-                if (writer.add(entry, 1, (long) entry.getKey().length + entry.getValue().length)) {
+                if (writer.add(entry.getKey(), entry.getValue())) {
                     job.progress("writing indexes", written / plan.newIndexes().size(), rowCount);
                 }
             }

@@ -9,6 +9,9 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import org.flotilladb.base.KeyRun;
+import org.flotilladb.engine.RunWriter;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredRow;
@@ -20,6 +23,7 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowLimits;
 import org.flotilladb.engine.internal.table.RowLobs;
 import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
@@ -60,6 +64,23 @@ final class RowCopier {
     /** Converts and checks the rows of a batch that was read from the table. A new table gets them, without their index entries. */
     void copy(KeyTransaction transaction, KeyBatch rows) {
         rows.forEach((key, value) -> putRow(transaction, convert(KeyBytes.signedAt(key, sourceRows.length), value)));
+    }
+
+    /** Whether each row of the new table is one key. */
+    boolean fitsRuns() {
+        return plan.writesRows() && !targetLobs.hasColumns();
+    }
+
+    /** Like {@link #copy}, until the run is full. Returns the key at which the next run begins, or null after the last row. */
+    byte[] copy(KeyCursor rows, KeyRun run) {
+        while (rows.next()) {
+            if (run.sizeBytes() >= RunWriter.RUN_BYTES || run.count() >= ShortcutProbe.rows(Integer.MAX_VALUE)) {
+                return rows.key();
+            }
+            Row row = convert(KeyBytes.signedAt(rows.key(), sourceRows.length), rows.value());
+            run.add(target.rowKey(row.getKey()), RowLimits.encode(target, row));
+        }
+        return null;
     }
 
     /** Does nothing unless the job fills a new table. */

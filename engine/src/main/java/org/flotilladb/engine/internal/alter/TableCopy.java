@@ -4,11 +4,16 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.base.KeyRun;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.RunWriter;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.result.Row;
 
@@ -23,6 +28,9 @@ final class TableCopy {
 
     /** If writers are faster than the job, they have to wait for a long last pass. */
     private static final int MAX_PASSES = 30;
+
+    /** A copy begins with small batches. Runs only pay for a table that fills some files. */
+    private static final int ROWS_BEFORE_RUNS = 50_000;
 
     private final ChangePlan plan;
     private final BatchRunner batches;
@@ -53,22 +61,71 @@ final class TableCopy {
     /** Each batch commits its checkpoint, because a second conversion may give other rows. */
     private void convertRows() throws SQLException {
         byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, sourceRows));
+        boolean takesRuns = copier.fitsRuns();
         while (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
-            job.progress(
-                    plan.writesRows() ? "copying rows" : "reading rows",
-                    batches.state().rowsDone,
-                    plan.estimatedRows());
+            long rowsDone = batches.state().rowsDone;
+            job.progress(plan.writesRows() ? "copying rows" : "reading rows", rowsDone, plan.estimatedRows());
+            byte[] from = batches.state().nextKey.length == 0 ? sourceRows : batches.state().nextKey;
+            if (takesRuns
+                    && rowsDone >= ShortcutProbe.rows(ROWS_BEFORE_RUNS)
+                    && Arrays.compareUnsigned(from, end) < 0) {
+                takesRuns = copyRun(from, end);
+                continue;
+            }
             batches.runPaced((transaction, next, maxKeys) -> {
-                KeyBatch rows = KeyBatch.ofRows(
-                        transaction, next.nextKey.length == 0 ? sourceRows : next.nextKey, end, maxKeys);
+                KeyBatch rows = KeyBatch.ofRows(transaction, from, end, maxKeys);
                 evaluate(transaction, next, () -> copier.copy(transaction, rows));
-                next.rowsDone += rows.size();
-                next.nextKey = rows.next();
-                if (rows.next() == null) {
-                    next.endCopy(plan);
-                }
+                advance(next, rows.size(), rows.next());
             });
         }
+    }
+
+    private void advance(ChangeCheckpoint next, int rows, byte[] nextKey) {
+        next.rowsDone += rows;
+        next.nextKey = nextKey;
+        if (nextKey == null) {
+            next.endCopy(plan);
+        }
+    }
+
+    /**
+     * Converts the rows once for all attempts to commit them, so that a split leaves no gap in the values of a sequence. Later changes
+     * of the rows are in the change log. Returns false if the run exceeds the limit of a transaction.
+     */
+    private boolean copyRun(byte[] from, byte[] end) throws SQLException {
+        KeyRun run = new KeyRun(0);
+        try (OwnedJob.Step step = job.step()) {
+            byte[] nextKey = batches.read(reader -> plan.run()
+                    .evaluate(
+                            reader,
+                            connection -> copier.copy(reader.scan(from, end, false, KeyTransaction.BULK), run)));
+            for (boolean isWhole = run.count() > 0; ; isWhole = false) {
+                try {
+                    commit(run, isWhole, nextKey);
+                    return true;
+                } catch (KeySpaceException e) {
+                    if (!RunWriter.IS_REFUSAL.test(e)) {
+                        throw e;
+                    } else if (!isWhole) {
+                        return false;
+                    }
+                }
+            }
+        }
+    }
+
+    private void commit(KeyRun run, boolean isWhole, byte[] nextKey) throws SQLException {
+        batches.runWhole((transaction, next, maxKeys) -> {
+            if (isWhole) {
+                transaction.insertRun(run);
+            } else {
+                for (KeyRun.Reader rows = run.reader(); rows.next(); ) {
+                    transaction.put(rows.key(), rows.value());
+                }
+            }
+            next.sequences = plan.run().newSequences();
+            advance(next, run.count(), nextKey);
+        });
     }
 
     /** Checks all rows against the new foreign keys. Later changes of children and parents are in the change logs. */

@@ -67,6 +67,7 @@ enum H2Fields {
     INSERT_QUERY("query", "command.dml.Insert", "command.dml.Merge"),
     INSERT_ROWS("valuesExpressionList", "command.dml.CommandWithValues"),
     INSERT_IGNORES("ignore", "command.dml.Insert"),
+    INSERT_OVERRIDES("overridingSystem", "command.dml.Insert"),
     INSERT_UPDATES("duplicateKeyAssignmentMap", "command.dml.Insert"),
     INSERT_RECEIVER("deltaChangeCollector", "command.dml.Insert"),
     INSERTS_DIRECTLY("insertFromSelect", "command.dml.Insert"),

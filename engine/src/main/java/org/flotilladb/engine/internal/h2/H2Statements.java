@@ -34,6 +34,11 @@ public final class H2Statements {
         return (List<?>) H2Fields.INSERT_ROWS.get(insert);
     }
 
+    /** True for OVERRIDING SYSTEM VALUE, false for OVERRIDING USER VALUE, and otherwise null. */
+    public static Boolean overridesSystem(Insert insert) {
+        return (Boolean) H2Fields.INSERT_OVERRIDES.get(insert);
+    }
+
     public static boolean ignoresDuplicates(Prepared insert) {
         return H2Fields.INSERT_IGNORES.isSet(insert);
     }

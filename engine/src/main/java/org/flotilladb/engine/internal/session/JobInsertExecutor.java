@@ -5,10 +5,13 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -46,9 +49,7 @@ final class JobInsertExecutor implements JobInserts {
     @Override
     public void commit(Insert insert, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
             throws SQLException {
-        if (!session.getAutoCommit()) {
-            throw new SQLException("A job inserts rows in transactions of its own: use autocommit mode.", "25001");
-        }
+        requireAutoCommit();
         if (!rows.isEmpty() && commitAll(insert, rows, job, checkpoint.apply(List.of()))) {
             return;
         }
@@ -56,6 +57,53 @@ final class JobInsertExecutor implements JobInserts {
             commitAccepted(insert, rows, job, checkpoint);
             return null;
         });
+    }
+
+    private void requireAutoCommit() throws SQLException {
+        if (!session.getAutoCommit()) {
+            throw new SQLException("A job inserts rows in transactions of its own: use autocommit mode.", "25001");
+        }
+    }
+
+    @Override
+    public Encoder encoder(Insert insert) throws SQLException {
+        requireAutoCommit();
+        return Optimization.SORTED_RUNS.isOff()
+                ? null
+                : session.executeTogether(insert.sql(1), 1, h2 -> Optional.ofNullable(encoder(h2, insert)))
+                        .flatMap(found -> found)
+                        .orElse(null);
+    }
+
+    private static InsertEncoder encoder(Connection h2, Insert insert) throws SQLException {
+        SessionLocal local = H2Sessions.of(h2);
+        try {
+            return InsertEncoder.of(local.prepare(insert.sql(1)), local);
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
+    }
+
+    @Override
+    public boolean commitRun(Insert insert, Encoder encoder, List<EncodedRow> rows, OwnedJob job, byte[] checkpoint)
+            throws SQLException {
+        requireAutoCommit();
+        SqlWork<Boolean> work = h2 -> {
+            InsertEncoder now = encoder(h2, insert);
+            if (!((InsertEncoder) encoder).equalsInEffect(now)) {
+                return false;
+            }
+            save(job, checkpoint);
+            try {
+                now.table().insertRun(H2Sessions.of(h2), rows);
+            } catch (DbException e) {
+                throw e.getSQLException();
+            }
+            return true;
+        };
+        // The first attempt after a split of the Region fails.
+        Optional<Boolean> first = session.executeTogether(insert.sql(1), rows.size(), work);
+        return (first.isPresent() ? first : session.executeTogether(insert.sql(1), rows.size(), work)).orElse(false);
     }
 
     private static boolean isConflict(Exception error) {

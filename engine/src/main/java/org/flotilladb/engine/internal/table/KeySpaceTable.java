@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.table;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.stream.StreamSupport;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
@@ -33,8 +35,10 @@ import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.Trigger;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
+import org.h2.constraint.ConstraintUnique;
 import org.h2.engine.Database;
 import org.h2.engine.DbObject;
+import org.h2.engine.Right;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.index.IndexType;
@@ -239,6 +243,24 @@ public class KeySpaceTable extends TableBase
         state(session).checks().inserts(row);
         changes.afterEarlierRows(session, () -> writer.add(session, row));
         state(session).countRows(statistics, 1, 1);
+    }
+
+    /** Whether a new row is one key and nothing else: no entry, no check, no trigger and no change log. */
+    public boolean takesRuns() {
+        return physicalId != 0
+                && writer.job() == 0
+                && !hasInsertTrigger()
+                && indexes.stream().allMatch(index -> index == rows || index instanceof DelegateIndex)
+                && StreamSupport.stream(getConstraints().spliterator(), false)
+                        .allMatch(each -> each.getTable() != this || each instanceof ConstraintUnique);
+    }
+
+    /** Inserts rows into a table that {@link #takesRuns}. See {@link org.flotilladb.engine.keyspace.KeyTransaction#insertRun}. */
+    public void insertRun(SessionLocal session, List<JobInserts.EncodedRow> encoded) {
+        session.getUser().checkTableRight(this, Right.INSERT);
+        lock(session, WRITE_LOCK);
+        writer.addRun(session, encoded);
+        state(session).countRows(statistics, encoded.size(), encoded.size());
     }
 
     @Override

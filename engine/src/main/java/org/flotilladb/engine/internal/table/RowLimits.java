@@ -5,6 +5,7 @@ import java.util.Locale;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.h2.message.DbException;
 import org.h2.result.Row;
+import org.h2.value.Value;
 
 /**
  * Rejects the rows and index entries that no entry of a Raft log could hold, before the commit would. The errors are no
@@ -20,7 +21,11 @@ public final class RowLimits {
 
     /** Encodes a row whose large LOBs are stored. */
     public static byte[] encode(KeySpaceTable table, Row row) {
-        byte[] bytes = table.layout().encode(row.getValueList());
+        return encode(table, row.getValueList());
+    }
+
+    public static byte[] encode(KeySpaceTable table, Value[] values) {
+        byte[] bytes = table.layout().encode(values);
         if (bytes.length > MAX_ROW_BYTES) {
             throw tooLarge(
                     "A row of the table " + name(table),

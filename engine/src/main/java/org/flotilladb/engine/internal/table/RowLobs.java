@@ -33,6 +33,10 @@ public final class RowLobs {
         this.table = table;
     }
 
+    public boolean hasColumns() {
+        return columns().length > 0;
+    }
+
     /** Returns the columns of type BLOB and CLOB. */
     private int[] columns() {
         int[] known = columns;

@@ -3,6 +3,9 @@ package org.flotilladb.engine.internal.table;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -25,6 +28,9 @@ import org.h2.result.SearchRow;
  */
 final class TableWriter {
     private static final long NOTHING_WRITTEN = -1;
+
+    /** What the key of the next row usually takes in a run, with the lengths. */
+    private static final int PACKED_KEY_BYTES = 6;
 
     private final KeySpaceTable table;
     private final Database h2;
@@ -97,6 +103,24 @@ final class TableWriter {
         if (ddl != null && table.physicalId() != 0) {
             ddl.rowInserted();
         }
+    }
+
+    void addRun(SessionLocal session, List<JobInserts.EncodedRow> rows) {
+        boolean isNumbered = table.rowIndex().mainColumn() != SearchRow.ROWID_INDEX;
+        write(session, () -> {
+            KeyRun run = new KeyRun(rows.stream()
+                    .mapToInt(row -> row.value().length + PACKED_KEY_BYTES)
+                    .sum());
+            for (JobInserts.EncodedRow row : rows) {
+                byte[] key = table.rowKey(isNumbered ? row.number() : table.nextRowNumber(session));
+                if (!run.endsBefore(key)) {
+                    throw new KeySpaceException(FailureKind.UNCONFIRMED, "The numbers of the rows do not ascend.");
+                }
+                run.add(key, row.value());
+            }
+            table.transaction(session).confirm();
+            table.transaction(session).insertRun(run);
+        });
     }
 
     void remove(SessionLocal session, Row row) {

@@ -71,6 +71,35 @@ final class CsvFields {
         return c < 0 || c == separator || c == '\n' || c == '\r';
     }
 
+    /**
+     * Reads the usual field in one step: it has no quote, and ends within the buffer. Otherwise it reads nothing, and returns null.
+     *
+     * @param maxChars of the field
+     */
+    String readPlain(long maxChars) {
+        int end = endOfPart(separator);
+        if (end == limit || buffer[end] == quote || end - position > maxChars) {
+            return null;
+        }
+        String value = new String(buffer, position, end - position);
+        position = end;
+        return value;
+    }
+
+    /** Returns the position of the next stop, quote or line end, or the end of the buffer. */
+    private int endOfPart(int stop) {
+        char[] chars = buffer;
+        // Digits and letters pass with one comparison.
+        int highest = Math.max(stop, '"');
+        for (int at = position, end = limit; at < end; at++) {
+            char c = chars[at];
+            if (c <= highest && (c == stop || c == quote || c == '\n' || c == '\r')) {
+                return at;
+            }
+        }
+        return limit;
+    }
+
     /** Reads up to the separator or the end of the row. */
     Form readField(RowBuffer value) throws IOException {
         while (isAtBlank()) {
@@ -111,12 +140,7 @@ final class CsvFields {
     private void copyUntil(int stop, Writer value) throws IOException {
         while (!hasEnded()) {
             int start = position;
-            for (; position < limit; position++) {
-                char c = buffer[position];
-                if (c == stop || c == quote || c == '\n' || c == '\r') {
-                    break;
-                }
-            }
+            position = endOfPart(stop);
             value.write(buffer, start, position - start);
             if (position < limit) {
                 return;

@@ -91,18 +91,25 @@ final class CsvRows implements RowSource {
             if (values.size() == SourceRow.MAX_COLUMNS) {
                 throw SourceRow.tooWide(line);
             }
-            Form form = fields.readField(buffer);
-            forms.add(form);
-            values.add(
-                    switch (form) {
-                        case PLAIN, STRAY_QUOTE -> plain(buffer.endValue(values.size()));
-                        case QUOTED -> quoted(buffer.endValue(values.size()));
-                        case UNCLOSED -> throw malformed("the quote is never closed; close it");
-                        case MALFORMED ->
-                            throw malformed("text follows the closing quote; write a quote within a value twice");
-                    });
+            String usual = fields.readPlain(buffer.roomChars());
+            values.add(usual != null ? plain(buffer.passed(usual)) : readField());
         } while (fields.readSeparator());
-        return new SourceRow(line, values.toArray(String[]::new), null, null, buffer.longValues());
+        return new SourceRow(line, values.toArray(new String[values.size()]), null, null, buffer.longValues());
+    }
+
+    private String readField() throws IOException {
+        Form form = fields.readField(buffer);
+        forms.add(form);
+        return switch (form) {
+            case PLAIN, STRAY_QUOTE -> {
+                String value = buffer.endValue(values.size());
+                isEmpty &= !isLong();
+                yield isLong() ? value : plain(value);
+            }
+            case QUOTED -> quoted(buffer.endValue(values.size()));
+            case UNCLOSED -> throw malformed("the quote is never closed; close it");
+            case MALFORMED -> throw malformed("text follows the closing quote; write a quote within a value twice");
+        };
     }
 
     private CliException malformed(String advice) {
@@ -127,10 +134,6 @@ final class CsvRows implements RowSource {
     }
 
     private String plain(String value) {
-        if (isLong()) {
-            isEmpty = false;
-            return value;
-        }
         int start = 0;
         int end = value.length();
         while (start < end && CsvText.isBlank(value.charAt(start))) {
@@ -148,7 +151,7 @@ final class CsvRows implements RowSource {
     }
 
     private String unlessNull(String value) {
-        return !isHeader && options.nullTexts.contains(value) ? null : value;
+        return !isHeader && !options.nullTexts.isEmpty() && options.nullTexts.contains(value) ? null : value;
     }
 
     /** Whether the fields so far have quotes, and each quote stands where RFC 4180 has one. The text may be the start of a file. */

@@ -46,6 +46,17 @@ final class RowBuffer extends Writer {
         discardValue();
     }
 
+    /** The length up to which the next value may pass this buffer by. */
+    long roomChars() {
+        return SourceRow.MAX_HEAP_CHARS - rowChars;
+    }
+
+    /** Counts such a value, and returns it. */
+    String passed(String value) {
+        rowChars += value.length();
+        return value;
+    }
+
     void discardValue() {
         text.setLength(0);
         spool = null;

@@ -1,8 +1,16 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.threads.Workers;
+import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.JobInserts.EncodedRow;
+import org.flotilladb.server.cli.common.BackgroundTask;
 import org.flotilladb.server.cli.transfer.format.LongValue;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -10,8 +18,13 @@ import org.flotilladb.server.cli.transfer.types.InvalidValueException;
 import org.flotilladb.server.cli.transfer.types.TableColumn;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
-/** Reads and converts the rows of a file. Used by one thread. */
-final class ConvertedRows {
+/** Reads the rows of a file, and converts them on all processors. Used by one thread at a time. */
+final class ConvertedRows implements Closeable {
+    /** The objects of so many bytes of rows stay in the processor's cache, and die young. */
+    private static final int CHUNK_BYTES = 128 << 10;
+
+    private static final int THREADS = Math.min(16, Runtime.getRuntime().availableProcessors());
+
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
@@ -29,6 +42,16 @@ final class ConvertedRows {
             return new Row(source, values, new RejectedRow(source, column, problem), fingerprint, sizeBytes);
         }
     }
+
+    /** @param encoded those of the rows that are not rejected; null unless each of them could be encoded */
+    record Chunk(List<Row> rows, List<EncodedRow> encoded) {}
+
+    private record Pending(CompletableFuture<Chunk> chunk, long sizeBytes) {}
+
+    private final Workers workers = new Workers("flotilla-import", THREADS);
+    private final ArrayDeque<Pending> pending = new ArrayDeque<>();
+    private long pendingBytes;
+    private boolean hasEnded;
 
     private final RowSource in;
     private final int[] fields;
@@ -51,16 +74,71 @@ final class ConvertedRows {
         return fingerprint.skipTo(in, checkpoint);
     }
 
-    /** Returns null at the end of the file. */
+    /** How many rows have been read or skipped. Not all of them have been returned yet. */
+    long readRows() {
+        return fingerprint.rows();
+    }
+
+    /** Returns null at the end of the file. Must not follow {@link #nextChunk}. */
     Row next() throws IOException {
+        Row row = read();
+        return row == null ? null : converted(row);
+    }
+
+    /**
+     * Returns the next rows, at least one, or null at the end of the file.
+     *
+     * @param encoder for the rows that this call reads ahead; may be null
+     */
+    Chunk nextChunk(JobInserts.Encoder encoder) throws IOException {
+        while (!hasEnded && pendingBytes < 2L * THREADS * CHUNK_BYTES) {
+            List<Row> rows = new ArrayList<>();
+            long sizeBytes = 0;
+            while (sizeBytes < CHUNK_BYTES && !hasEnded) {
+                Row row = read();
+                hasEnded = row == null;
+                if (row != null) {
+                    rows.add(row);
+                    sizeBytes += row.sizeBytes;
+                }
+            }
+            if (!rows.isEmpty()) {
+                pending.add(new Pending(workers.call(() -> chunk(rows, encoder)), sizeBytes));
+                pendingBytes += sizeBytes;
+            }
+        }
+        Pending oldest = pending.poll();
+        pendingBytes -= oldest == null ? 0 : oldest.sizeBytes;
+        return oldest == null ? null : BackgroundTask.resultOf(oldest.chunk);
+    }
+
+    private Chunk chunk(List<Row> rows, JobInserts.Encoder encoder) throws IOException {
+        List<EncodedRow> encoded = encoder == null ? null : new ArrayList<>(rows.size());
+        for (int i = 0; i < rows.size(); i++) {
+            Row row = converted(rows.get(i));
+            rows.set(i, row);
+            if (encoded != null && row.rejection == null) {
+                encoded.add(encoder.encode(row.values));
+                encoded = encoded.getLast() == null ? null : encoded;
+            }
+        }
+        return new Chunk(rows, encoded);
+    }
+
+    /** Returns a row whose values are still missing. */
+    private Row read() throws IOException {
         SourceRow row = in.next();
         if (row == null) {
             return null;
         }
         long sizeBytes =
                 fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
-        Object[] converted = new Object[fields.length];
-        return new Row(row, converted, convert(row, converted), fingerprint.value(), sizeBytes);
+        return new Row(row, new Object[fields.length], null, fingerprint.value(), sizeBytes);
+    }
+
+    private Row converted(Row row) throws IOException {
+        RejectedRow rejection = convert(row.source, row.values);
+        return rejection == null ? row : new Row(row.source, row.values, rejection, row.fingerprint, row.sizeBytes);
     }
 
     private RejectedRow convert(SourceRow row, Object[] converted) throws IOException {
@@ -92,5 +170,11 @@ final class ConvertedRows {
             }
         }
         return null;
+    }
+
+    @Override
+    public void close() throws IOException {
+        workers.close();
+        in.close();
     }
 }

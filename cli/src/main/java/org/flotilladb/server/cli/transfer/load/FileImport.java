@@ -11,16 +11,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import org.flotilladb.engine.BatchWriter;
-import org.flotilladb.engine.JobInserts;
-import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.server.cli.common.BackgroundTask;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.SqlNames;
@@ -35,8 +29,6 @@ import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** Imports one CSV or JSON file into one table. Used by one thread, which others help to read and to commit. */
 public final class FileImport implements AutoCloseable {
-    private static final String COLLECT_ADVICE = "add --errors FILE to collect such rows and import the others";
-
     private final RowFile file;
     private final ImportOptions options;
     private final BackgroundTask<FileSurvey> surveyTask;
@@ -48,8 +40,8 @@ public final class FileImport implements AutoCloseable {
     private volatile boolean tableExists;
     private FileSurvey survey;
 
-    /** Whether the table has refused a row, so that the last transaction is certainly not committed. */
-    private boolean stoppedAtRow;
+    /** Null before the first row. */
+    private RowLoader loader;
 
     private boolean hasStaleIdentity;
 
@@ -86,7 +78,7 @@ public final class FileImport implements AutoCloseable {
         SourceRow malformed = survey.firstMalformed();
         if (malformed != null && options.errors == null) {
             throw new CliException("line " + malformed.line() + ": " + malformed.problem() + "; correct it, or "
-                    + COLLECT_ADVICE + ". Nothing was imported.");
+                    + RowLoader.COLLECT_ADVICE + ". Nothing was imported.");
         }
         if (survey.rows() == 0 && tableExists && survey.names().isEmpty()) {
             report.println("The file has no rows, so nothing was imported.");
@@ -140,16 +132,21 @@ public final class FileImport implements AutoCloseable {
     }
 
     private void loadOrExplain(ImportJob job, ImportPlan plan) throws IOException, SQLException {
-        try (RowSource in = file.open();
-                ErrorFile errors = options.errors == null
-                        ? null
-                        : new ErrorFile(
-                                options.errors, survey.names(), job.committed().errorFileBytes())) {
+        try (ErrorFile errors = options.errors == null
+                ? null
+                : new ErrorFile(options.errors, survey.names(), job.committed().errorFileBytes())) {
             if (plan.createsTable()) {
                 execute(plan.createSql());
             }
             List<TableColumn> columns = plan.createsTable() ? TableColumn.of(connection, table) : plan.columns();
-            ConvertedRows reader = new ConvertedRows(in, plan, columns);
+            load(job, plan, columns, new RowLoader.Errors(errors, options.maxErrors));
+        }
+    }
+
+    private void load(ImportJob job, ImportPlan plan, List<TableColumn> columns, RowLoader.Errors errors)
+            throws IOException, SQLException {
+        RowLoader.Passes passes = () -> new ConvertedRows(file.open(), plan, columns);
+        try (ConvertedRows reader = passes.open()) {
             if (!reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }
@@ -159,7 +156,10 @@ public final class FileImport implements AutoCloseable {
                         + ImportJob.rows(job.committed().readRows()) + ".");
             }
             try {
-                load(job, reader, columns, errors);
+                job.showsProgress(table, survey.rows());
+                job.progress(table, survey.rows());
+                loader = new RowLoader(connection, job, table, columns, errors, passes);
+                loader.load(reader, cancelled);
                 for (TableColumn column : columns) {
                     if (column.isIdentity()) {
                         advanceIdentity(column);
@@ -172,72 +172,6 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private void load(ImportJob job, ConvertedRows reader, List<TableColumn> columns, ErrorFile errors)
-            throws IOException, SQLException {
-        job.progress(table, survey.rows());
-        int keysPerRow = job.keysPerRow(table);
-        ComputedColumns computed = new ComputedColumns(connection, table, columns);
-        List<TableColumn> stored =
-                columns.stream().filter(column -> !column.isComputed()).toList();
-        JobInserts.Insert insert = table.insert(stored);
-        try (BatchWriter<ConvertedRows.Row> writer = new BatchWriter<>(1, read -> {
-            List<ConvertedRows.Row> batch = computed.check(read);
-            List<Object[]> values = accepted(batch).stream()
-                    .map(row -> Arrays.copyOf(row.values(), stored.size()))
-                    .toList();
-            job.commit(insert, values, refused -> checkpoint(job.committed(), batch, refused, errors));
-            job.progress(table, survey.rows());
-        })) {
-            for (ConvertedRows.Row row = reader.next(); row != null; row = reader.next()) {
-                if (cancelled.getAsBoolean()) {
-                    throw new CliException("the import was interrupted");
-                }
-                writer.add(row, keysPerRow, row.sizeBytes());
-            }
-            writer.flush();
-        }
-    }
-
-    private static List<ConvertedRows.Row> accepted(List<ConvertedRows.Row> batch) {
-        return batch.stream().filter(row -> row.rejection() == null).toList();
-    }
-
-    /** Records the rejected rows of a batch, or throws to prevent its commit. */
-    private ImportCheckpoint checkpoint(
-            ImportCheckpoint before, List<ConvertedRows.Row> batch, List<RefusedRow> refused, ErrorFile errors) {
-        List<RejectedRow> rejected = new ArrayList<>();
-        batch.stream()
-                .map(ConvertedRows.Row::rejection)
-                .filter(Objects::nonNull)
-                .forEach(rejected::add);
-        List<ConvertedRows.Row> sent = accepted(batch);
-        for (RefusedRow each : refused) {
-            rejected.add(new RejectedRow(sent.get(each.index()).source(), null, ImportJob.message(each.cause())));
-        }
-        rejected.sort(Comparator.comparingLong(each -> each.row().line()));
-        long rejectedRows = before.rejectedRows() + rejected.size();
-        if (!rejected.isEmpty() && (errors == null || rejectedRows > options.maxErrors)) {
-            stoppedAtRow = true;
-            throw new CliException(
-                    errors == null
-                            ? rejected.get(0).message() + "; correct it, or " + COLLECT_ADVICE
-                            : "more than " + ImportJob.rows(options.maxErrors) + " would be rejected, such as "
-                                    + rejected.get(0).message() + "; correct the cause, or raise --max-errors");
-        }
-        try {
-            long errorFileBytes =
-                    errors == null ? before.errorFileBytes() : errors.write(before.errorFileBytes(), rejected);
-            return new ImportCheckpoint(
-                    0,
-                    before.readRows() + batch.size(),
-                    batch.get(batch.size() - 1).fingerprint(),
-                    rejectedRows,
-                    errorFileBytes);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     /** Leaves the job unfinished if rows may be committed, so that the same command continues after them. */
     private CliException stopped(ImportJob job, ImportPlan plan, Exception cause) throws SQLException {
         String message = ImportJob.whyStopped(cause);
@@ -247,7 +181,7 @@ public final class FileImport implements AutoCloseable {
         }
         boolean isRefused = cause instanceof SQLException sql
                 && !String.valueOf(sql.getSQLState()).startsWith("08");
-        if (importedRows == 0 && (stoppedAtRow || isRefused)) {
+        if (importedRows == 0 && ((loader != null && loader.hasStoppedAtRow()) || isRefused)) {
             job.fail(message);
             if (plan.createsTable() && table.countRows(connection) == 0) {
                 execute("DROP TABLE " + table.sql());

@@ -193,13 +193,14 @@ public final class H2Import implements AutoCloseable {
         }
         if (index >= job.committed().table() && doneRows < totalRows) {
             int keysPerRow = job.keysPerRow(table);
+            JobInserts.Insert insert = table.insert(columns);
+            job.showsProgress(table, totalRows);
             String sql = "SELECT " + TableColumn.sqlList(columns) + " FROM " + table.sql() + " ORDER BY _ROWID_";
             try (Statement statement = source.createStatement();
                     ResultSet rows = statement.executeQuery(sql);
-                    BatchWriter<Object[]> writer = new BatchWriter<>(1, batch -> {
-                        commit(job, table, table.insert(columns), batch, index);
-                        job.progress(table, totalRows);
-                    })) {
+                    BatchWriter<Object[]> writer = new BatchWriter<>(
+                            batch -> commit(job, table, insert, batch, index),
+                            run -> job.commitRun(insert, run, after(job, index, run)))) {
                 for (long i = 0; i < totalRows; i++) {
                     if (!rows.next()) {
                         throw damaged();
@@ -236,8 +237,12 @@ public final class H2Import implements AutoCloseable {
                 throw new CliException("table " + table + ", row " + (doneRows + first.index() + 1) + ": "
                         + ImportJob.message(first.cause()) + "; remove the cause in the imported table");
             }
-            return new ImportCheckpoint(index, doneRows + batch.size(), fingerprint, 0, 0);
+            return after(job, index, batch);
         });
+    }
+
+    private ImportCheckpoint after(ImportJob job, int index, List<Object[]> batch) {
+        return new ImportCheckpoint(index, doneRows(job, index) + batch.size(), fingerprint, 0, 0);
     }
 
     private static void printTable(TableName table, String state) {

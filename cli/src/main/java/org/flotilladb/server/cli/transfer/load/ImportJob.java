@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -12,6 +13,7 @@ import java.util.function.Function;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.JobInserts.EncodedRow;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
@@ -30,6 +32,7 @@ public final class ImportJob implements AutoCloseable {
     private final JobInserts inserts;
     private final String description;
     private final ProgressBar bar = ProgressBar.onStandardError();
+    private Runnable afterCommit = () -> {};
     private OwnedJob job;
     private ImportCheckpoint committed = ImportCheckpoint.START;
 
@@ -130,6 +133,48 @@ public final class ImportJob implements AutoCloseable {
             });
         }
         committed = next[0];
+        afterCommit.run();
+    }
+
+    /** See {@link JobInserts#encoder}. */
+    JobInserts.Encoder encoder(JobInserts.Insert insert) throws SQLException {
+        return inserts.encoder(insert);
+    }
+
+    /** See {@link JobInserts#commitRun}. */
+    boolean commit(
+            JobInserts.Insert insert, JobInserts.Encoder encoder, List<EncodedRow> rows, ImportCheckpoint checkpoint)
+            throws SQLException {
+        try (OwnedJob.Step step = job.step()) {
+            if (!inserts.commitRun(insert, encoder, rows, job, checkpoint.toBytes())) {
+                return false;
+            }
+        }
+        committed = checkpoint;
+        afterCommit.run();
+        return true;
+    }
+
+    /** Encodes the rows, and commits them as a sorted run. Returns false if they need an INSERT. */
+    boolean commitRun(JobInserts.Insert insert, List<Object[]> rows, ImportCheckpoint checkpoint) throws SQLException {
+        JobInserts.Encoder encoder = encoder(insert);
+        if (encoder == null) {
+            return false;
+        }
+        List<EncodedRow> encoded = new ArrayList<>(rows.size());
+        for (Object[] row : rows) {
+            EncodedRow next = encoder.encode(row);
+            if (next == null || !(encoded.isEmpty() || encoder.ascend(encoded.getLast(), next))) {
+                return false;
+            }
+            encoded.add(next);
+        }
+        return commit(insert, encoder, encoded, checkpoint);
+    }
+
+    /** Like {@link #commitRun}, for a job {@link #withoutCheckpoints}. */
+    public boolean insertRun(JobInserts.Insert insert, List<Object[]> rows) throws SQLException {
+        return commitRun(insert, rows, ImportCheckpoint.START);
     }
 
     /** Like {@link #commit}, for a job {@link #withoutCheckpoints}. */
@@ -139,6 +184,11 @@ public final class ImportJob implements AutoCloseable {
             check.accept(refused);
             return ImportCheckpoint.START;
         });
+    }
+
+    /** Shows the progress in this table after each commit. */
+    void showsProgress(TableName table, long totalRows) {
+        afterCommit = () -> progress(table, totalRows);
     }
 
     void progress(TableName table, long totalRows) {

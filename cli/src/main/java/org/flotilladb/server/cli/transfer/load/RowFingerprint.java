@@ -10,6 +10,11 @@ final class RowFingerprint {
     private static final long FACTOR = 0x9e3779b97f4a7c15L;
 
     private long value;
+    private long rows;
+
+    long rows() {
+        return rows;
+    }
 
     long value() {
         return value;
@@ -17,7 +22,7 @@ final class RowFingerprint {
 
     /** Reads the rows before a checkpoint. Returns false if they are not the rows that the import has read then. */
     boolean skipTo(RowSource in, ImportCheckpoint checkpoint) throws IOException {
-        for (long i = 0; i < checkpoint.readRows(); i++) {
+        while (rows < checkpoint.readRows()) {
             SourceRow row = in.next();
             if (row == null) {
                 return false;
@@ -29,6 +34,7 @@ final class RowFingerprint {
 
     /** Adds a row, and returns its length. */
     long add(SourceRow row) {
+        rows++;
         long lengthChars = 0;
         String[] values = row.values();
         for (int i = 0; i < values.length; i++) {

@@ -117,8 +117,13 @@ final class ColumnProfile {
             spelled(line, value, value.toLowerCase(Locale.ROOT), value);
             return kind == SourceRow.Kind.STRING ? Family.TEXT : Family.BOOLEAN;
         }
+        boolean dependsOnOrder = DateTimeText.dependsOnOrder(value);
+        if (!choosesType && !dependsOnOrder && of(Family.NUMBER).count() == 0) {
+            // Dates and texts only count against the numbers of a column.
+            return Family.TEXT;
+        }
         Temporal time = DateTimeText.parse(value, true);
-        if (DateTimeText.dependsOnOrder(value)) {
+        if (dependsOnOrder) {
             Temporal monthFirst = DateTimeText.parse(value, false);
             dateOrder.add(line, value, time, monthFirst);
             hasOpenDateOrder |= time != null

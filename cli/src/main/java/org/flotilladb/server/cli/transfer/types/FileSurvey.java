@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.flotilladb.base.threads.Workers;
+import org.flotilladb.server.cli.common.BackgroundTask;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.transfer.format.RowFile;
 import org.flotilladb.server.cli.transfer.format.RowSource;
@@ -24,6 +27,12 @@ public final class FileSurvey {
     private static final int USUAL_PRECISION = 38;
 
     private static final Pattern TOTAL = Pattern.compile("(?i)(grand )?(totals?|sum|summe|gesamt):?");
+
+    /** Beside the thread that reads. */
+    private static final int THREADS = Math.clamp(Runtime.getRuntime().availableProcessors() - 1L, 1, 8);
+
+    private static final int CHUNK_CHARS = 256 << 10;
+    private static final int VALUE_OVERHEAD_CHARS = 16;
 
     private final RowFile file;
     private final NotationOptions options;
@@ -45,11 +54,7 @@ public final class FileSurvey {
         this.file = file;
         this.options = options;
         try (RowSource in = file.inspect()) {
-            SourceRow last = null;
-            for (SourceRow row = in.next(); row != null; row = in.next()) {
-                add(row, in.names().size(), needsTypes.getAsBoolean());
-                last = row;
-            }
+            SourceRow last = read(in, needsTypes);
             names = in.names();
             notes = new ArrayList<>(in.notes());
             if (last != null
@@ -61,19 +66,60 @@ public final class FileSurvey {
         widen(names.size());
     }
 
-    private void add(SourceRow row, int columns, boolean needsTypes) {
-        rows++;
-        if (row.problem() != null) {
-            firstMalformed = firstMalformed == null ? row : firstMalformed;
-            return;
+    /** Reads on while other threads look at the rows before, each at its own columns. Returns the last row, or null. */
+    private SourceRow read(RowSource in, BooleanSupplier needsTypes) throws IOException {
+        SourceRow last = null;
+        try (Workers workers = new Workers("flotilla-import", THREADS)) {
+            CompletableFuture<?> earlier = CompletableFuture.completedFuture(null);
+            for (List<SourceRow> chunk = readChunk(in); !chunk.isEmpty(); chunk = readChunk(in)) {
+                last = chunk.getLast();
+                BackgroundTask.resultOf(earlier);
+                widen(in.names().size());
+                earlier = start(chunk, needsTypes.getAsBoolean(), workers);
+            }
+            BackgroundTask.resultOf(earlier);
         }
-        widen(columns);
-        for (int i = 0; i < columns; i++) {
-            String value = row.value(i);
-            if (row.longValue(i) != null) {
-                profiles.get(i).addLong(row.line(), value);
+        return last;
+    }
+
+    private List<SourceRow> readChunk(RowSource in) throws IOException {
+        List<SourceRow> chunk = new ArrayList<>();
+        for (long chars = 0; chars < CHUNK_CHARS; ) {
+            SourceRow row = in.next();
+            if (row == null) {
+                break;
+            }
+            rows++;
+            firstMalformed = firstMalformed == null && row.problem() != null ? row : firstMalformed;
+            chunk.add(row);
+            for (String value : row.values()) {
+                chars += VALUE_OVERHEAD_CHARS + (value == null ? 0 : value.length());
+            }
+            chars += VALUE_OVERHEAD_CHARS;
+        }
+        return chunk;
+    }
+
+    private CompletableFuture<?> start(List<SourceRow> chunk, boolean needsTypes, Workers workers) {
+        int threads = Math.min(THREADS, profiles.size());
+        return CompletableFuture.allOf(IntStream.range(0, threads)
+                .mapToObj(first -> workers.call(() -> {
+                    for (int column = first; column < profiles.size(); column += threads) {
+                        add(chunk, column, needsTypes);
+                    }
+                    return null;
+                }))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private void add(List<SourceRow> chunk, int column, boolean needsTypes) {
+        ColumnProfile profile = profiles.get(column);
+        for (SourceRow row : chunk) {
+            String value = row.problem() == null ? row.value(column) : null;
+            if (value != null && row.longValue(column) != null) {
+                profile.addLong(row.line(), value);
             } else if (value != null) {
-                profiles.get(i).add(row.line(), value, row.kind(i), needsTypes);
+                profile.add(row.line(), value, row.kind(column), needsTypes);
             }
         }
     }

@@ -4,9 +4,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Locale;
-import java.util.Map;
 import org.flotilladb.base.threads.Workers;
-import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreSource;
@@ -146,12 +144,8 @@ public final class BackupRestore implements VerifiedBackup {
     }
 
     private void load(StagedDatabase staged, int threads, BackupListener listener) throws IOException, SQLException {
-        try (StateReader keys = new StateReader(chain, passphrase, log, "Restoring", listener);
-                BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(threads, staged::write)) {
-            while (keys.next()) {
-                writer.add(Map.entry(keys.key(), keys.value()), 1, (long) keys.key().length + keys.value().length);
-            }
-            writer.flush();
+        try (StateReader keys = new StateReader(chain, passphrase, log, "Restoring", listener)) {
+            staged.load(keys, threads);
         }
     }
 

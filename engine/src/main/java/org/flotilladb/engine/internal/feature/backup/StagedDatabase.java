@@ -1,10 +1,11 @@
 package org.flotilladb.engine.internal.feature.backup;
 
-import java.util.List;
-import java.util.Map;
+import java.io.IOException;
+import java.sql.SQLException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.RunWriter;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
@@ -12,6 +13,7 @@ import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.feature.backup.file.StateReader;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
@@ -73,14 +75,22 @@ public final class StagedDatabase {
                 .run(transaction -> isCurrent(transaction) ? dropStaged(transaction, target) : 0);
     }
 
-    /** @param entries portable keys with their values */
-    void write(List<Map.Entry<byte[], byte[]>> entries) {
+    /** Writes the keys of a backup, which ascend. */
+    void load(StateReader keys, int threads) throws IOException, SQLException {
+        try (RunWriter writer = new RunWriter(threads, this::write)) {
+            while (keys.next()) {
+                writer.add(portable.toStored(keys.key()), keys.value());
+            }
+            writer.flush();
+        }
+    }
+
+    private void write(Consumer<KeyTransaction> writes) {
         commit(target, transaction -> {
             checkCurrent(transaction);
             // A restore that replaces this one drops its ranges, and no write may be committed in a dropped range.
             transaction.lockShared(record);
-
-            entries.forEach(entry -> transaction.put(portable.toStored(entry.getKey()), entry.getValue()));
+            writes.accept(transaction);
             return 0;
         });
     }

@@ -1,16 +1,16 @@
-package org.flotilladb.server.cli.transfer.load;
+package org.flotilladb.server.cli.common;
 
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import org.flotilladb.server.cli.common.CliException;
 
 /** Runs one piece of work on a thread of its own, which does not keep the process alive. */
-final class BackgroundTask<T> implements AutoCloseable {
+public final class BackgroundTask<T> implements AutoCloseable {
     private final FutureTask<T> task;
 
-    BackgroundTask(Callable<T> work) {
+    public BackgroundTask(Callable<T> work) {
         task = new FutureTask<>(work);
         Thread thread = new Thread(task, "flotilla-import");
         thread.setDaemon(true);
@@ -18,7 +18,12 @@ final class BackgroundTask<T> implements AutoCloseable {
     }
 
     /** Waits for the result, and throws what the work has thrown. */
-    T result() throws IOException {
+    public T result() throws IOException {
+        return resultOf(task);
+    }
+
+    /** Like {@link #result}, for any task. */
+    public static <T> T resultOf(Future<T> task) throws IOException {
         try {
             return task.get();
         } catch (InterruptedException e) {
