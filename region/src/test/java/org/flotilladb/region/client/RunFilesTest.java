@@ -17,12 +17,15 @@ import java.util.concurrent.CompletionException;
 import org.flotilladb.base.KeyRun;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.GetRequest;
+import org.flotilladb.proto.PrepareMergeRequest;
+import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.simulated.FaultCounts;
 import org.flotilladb.region.simulated.SimKvStore;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.junit.jupiter.api.Test;
 
 /** What may happen while the files of a large run are written: first by its leader, and then by each replica. */
@@ -122,6 +125,34 @@ class RunFilesTest {
         CompletableFuture<Void> commit = beginLoad();
         cluster.done(cluster.client().split(bytes("z2")));
         assertFailsWithoutATrace(commit);
+    }
+
+    @Test
+    void mergeThatIsRolledBackLeavesNoLatchOfTheRun() {
+        CompletableFuture<Void> commit = beginLoad();
+        var routes = cluster.done(client.regions(bytes("a"), bytes("zz")));
+        Region source = routes.getLast().region();
+        RegionRequest prepare = RegionRequest.newBuilder()
+                .setPrepareMerge(PrepareMergeRequest.newBuilder()
+                        .setTargetRegionId(routes.getFirst().region().getId()))
+                .setContext(Context.newBuilder()
+                        .setRegionId(source.getId())
+                        .setEpoch(source.getEpoch())
+                        .setPeerId(source.getPeers(0).getId()))
+                .build();
+        // The target splits in the round of the preparation, so the merge cannot be committed.
+        cluster.refusal = request -> {
+            if (request.hasSplit()) {
+                cluster.store.region(prepare, response -> {});
+            }
+            return null;
+        };
+        cluster.done(cluster.client().split(bytes("c")));
+        cluster.run(3000);
+        assertEquals(1, cluster.store.counters().get(StoreCounter.MERGES_ROLLED_BACK));
+        finishWrites();
+        cluster.done(commit.exceptionally(failure -> null));
+        put(IN_RUN);
     }
 
     @Test

@@ -106,10 +106,11 @@ final class CommitsWithFiles {
         return isProposed[0];
     }
 
-    /** Called when the leader stops, which also ends the latches. */
+    /** The caller also rejects the commands that wait for their latches. After a merge that is rolled back, this leader goes on. */
     void reject(RegionResponse error) {
         List<Waiting> all = List.copyOf(waiting);
         waiting.clear();
+        all.forEach(each -> txn.unlatch(each.keys));
         all.forEach(each -> each.command.answer.accept(error));
     }
 }
