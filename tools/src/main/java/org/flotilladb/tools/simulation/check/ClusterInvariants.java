@@ -373,7 +373,8 @@ public final class ClusterInvariants {
                 }
                 if (expected != null) {
                     replicasCompared++;
-                    if (!expected.equals(found.state())) {
+                    if (!expected.equals(found.state())
+                            && !model.isAheadByFiles(peer.groupId(), peer.appliedIndex(), found.state())) {
                         broken("node " + node + ": the replica of Region " + peer.groupId() + " that has applied "
                                 + peer.appliedIndex() + " entries differs from their result: " + found
                                 + " instead of " + expected);

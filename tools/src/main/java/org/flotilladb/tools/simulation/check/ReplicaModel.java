@@ -60,6 +60,9 @@ final class ReplicaModel {
         /** The expected state after each entry. */
         private final TreeMap<Long, State> states = new TreeMap<>();
 
+        /** The states before entries with files, with the records of these files. */
+        private final TreeMap<Long, State> statesWithNextFiles = new TreeMap<>();
+
         private void set(byte[] row, byte[] value) {
             byte[] before = value == null ? rows.remove(row) : rows.put(row, value);
             sum -= before == null ? 0 : hash(row, before);
@@ -173,13 +176,28 @@ final class ReplicaModel {
         if (command.hasRemoveRange()) {
             remove(group, command.getRemoveRange());
         }
+        for (SortedRun run : command.getRunsList()) {
+            if (run.hasFiles()) {
+                set(group, writesOf(RegionEntry.newBuilder().addRuns(run).build()));
+                group.statesWithNextFiles.put(group.index - 1, group.state());
+            }
+        }
         List<KeyWrite> writes = writesOf(command);
         onWrites.accept(writes);
+        set(group, writes);
+    }
+
+    private static void set(Group group, List<KeyWrite> writes) {
         for (KeyWrite write : writes) {
             group.set(
                     row(MvccCommands.family(write.getFamily()), write.getKey().toByteArray()),
                     write.getDelete() ? null : write.getValue().toByteArray());
         }
+    }
+
+    /** Whether a crash has left this state: the files of the next entry are ingested, and its batch is lost. */
+    boolean isAheadByFiles(long regionId, long appliedIndex, State state) {
+        return state.equals(groups.get(regionId).statesWithNextFiles.get(appliedIndex));
     }
 
     /** Also those of the sorted runs. */
