@@ -112,6 +112,14 @@ class ReleaseScriptTest {
         assertNotEquals(cache, cacheOption());
     }
 
+    /** With the profiles of a run without the optimizing compiler, a server would keep that run's methods slow for ever. */
+    @Test
+    void cacheHoldsNoProfiles() throws Exception {
+        fakeJava("25");
+        String training = Files.readString(Path.of(cacheOption().substring("-XX:AOTCache=".length())));
+        assertTrue(training.contains("-XX:-AOTRecordTraining"), training);
+    }
+
     @Test
     void classArchiveOfTheUserReplacesTheCache() throws Exception {
         fakeJava("25");
@@ -126,12 +134,12 @@ class ReleaseScriptTest {
         assertEquals(isKnown, javaArguments("JAVA_HOME=").contains("--enable-final-field-mutation=ALL-UNNAMED"));
     }
 
-    /** Prints its version and its arguments, and writes a cache where it is asked to. */
+    /** Prints its version and its arguments, and writes the arguments as a cache where it is asked to. */
     private void fakeJava(String version) throws Exception {
         Path java = Files.writeString(tools.resolve("java"), """
                 #!/bin/sh
                 echo 'openjdk version "%s"' "$@"
-                for each; do case $each in -XX:AOTCacheOutput=*) echo classes >"${each#*=}" ;; esac; done
+                for each; do case $each in -XX:AOTCacheOutput=*) echo "$@" >"${each#*=}" ;; esac; done
                 """.formatted(version));
         assertTrue(java.toFile().setExecutable(true));
     }
