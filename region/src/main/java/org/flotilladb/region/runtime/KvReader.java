@@ -22,6 +22,14 @@ public interface KvReader {
         return cursor(family, lower, upper);
     }
 
+    /**
+     * Like {@link #ascending}, for a pass over many rows. It evicts nothing from a cache: the rows that are read often would have to go,
+     * and the memory of the process would fragment.
+     */
+    default KvCursor passing(Family family, byte[] lower, byte[] upper) {
+        return cursor(family, lower, upper);
+    }
+
     /** Calls the visitor with a cursor at each entry of {@code [lower, upper)}. */
     default void forEach(Family family, byte[] lower, byte[] upper, Consumer<KvCursor> visitor) {
         try (KvCursor cursor = cursor(family, lower, upper)) {

@@ -77,6 +77,10 @@ public final class RocksKvStore implements KvStore {
     private final Path files;
 
     private final Cache cache;
+
+    /** Below this usage, the cache takes further blocks without an eviction, also when the write buffers grow. */
+    private final long roomyCacheBytes;
+
     private final RocksDB db;
     private final Opening opening;
     private final boolean compacts;
@@ -117,8 +121,10 @@ public final class RocksKvStore implements KvStore {
         where = directory.toString();
         files = env == null ? directory : null;
         users = new CloseGuard("data", where);
-        collections = new SstStaging(directory.resolveSibling(directory.getFileName() + ".incoming"), env);
+        OpenFiles openFiles = new OpenFiles(directory);
+        collections = new SstStaging(directory.resolveSibling(directory.getFileName() + ".incoming"), env, openFiles);
         cache = own(DataMemory.newCache(memory.totalBytes()));
+        roomyCacheBytes = memory.totalBytes() - memory.writeBufferBytes();
         DBOptions options = own(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
@@ -129,7 +135,8 @@ public final class RocksKvStore implements KvStore {
                 // Without stalls: an open cursor keeps its write buffers, so a writer could wait for its own cursor.
                 .setWriteBufferManager(own(new WriteBufferManager(memory.writeBufferBytes(), cache, false)))
                 .setMaxBackgroundJobs(2)
-                .setMaxFileOpeningThreads(OpeningThreads.of(directory))
+                .setMaxFileOpeningThreads(openFiles.openingThreads())
+                .setMaxOpenFiles(openFiles.limit())
                 .setBytesPerSync(BYTES_PER_SYNC)
                 .setWalBytesPerSync(BYTES_PER_SYNC)
                 .setAvoidFlushDuringShutdown(true);
@@ -234,9 +241,8 @@ public final class RocksKvStore implements KvStore {
     /** The Java API has no setters for these options. */
     private static ColumnFamilyOptions fromProperties(Family family) {
         Properties options = new Properties();
-        // The keys of a commit ascend, so the search in the write buffer should start at the previous key. Beside
-        // deleted
-        // ranges that needs the correction of RocksDB's pull request 12558.
+        // The keys of a commit ascend, so the search in the write buffer should start at the previous key.
+        // Beside deleted ranges that needs the correction of RocksDB's pull request 12558.
         options.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.0");
         if (family == Family.WRITE || family == Family.DEFAULT) {
             // RocksDB would write each ingested file of the last level again, only to clear its sequence number.
@@ -342,7 +348,12 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-        return newCursor(family, lower, upper, null);
+        return newCursor(family, lower, upper, null, true);
+    }
+
+    @Override
+    public KvCursor passing(Family family, byte[] lower, byte[] upper) {
+        return newCursor(family, lower, upper, null, false);
     }
 
     @Override
@@ -598,7 +609,12 @@ public final class RocksKvStore implements KvStore {
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-            return isEmpty(family) ? KvCursor.EMPTY : newCursor(family, lower, upper, shared.snapshot);
+            return isEmpty(family) ? KvCursor.EMPTY : newCursor(family, lower, upper, shared.snapshot, true);
+        }
+
+        @Override
+        public KvCursor passing(Family family, byte[] lower, byte[] upper) {
+            return isEmpty(family) ? KvCursor.EMPTY : newCursor(family, lower, upper, shared.snapshot, false);
         }
 
         @Override
@@ -631,9 +647,12 @@ public final class RocksKvStore implements KvStore {
     }
 
     /** Opens a cursor with an iterator of its own. It counts as a native call until it is closed. */
-    private KvCursor newCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot) {
+    private KvCursor newCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot, boolean evicts) {
         int slot = users.hold();
         ReadOptions options = verifying();
+        if (!evicts && cache.getUsage() >= roomyCacheBytes) {
+            options.setFillCache(false);
+        }
         if (snapshot != null) {
             options.setSnapshot(snapshot);
         }

@@ -127,7 +127,7 @@ public final class RocksLogStore implements LogStore {
                 .setLevel0FileNumCompactionTrigger(MERGED_FILES)
                 .setMaxBackgroundJobs(2)
                 .setBytesPerSync(RocksKvStore.BYTES_PER_SYNC)
-                .setMaxFileOpeningThreads(OpeningThreads.of(directory))
+                .setMaxFileOpeningThreads(new OpenFiles(directory).openingThreads())
                 .setAvoidFlushDuringShutdown(true)
                 .setCompressionType(CompressionType.NO_COMPRESSION)
                 // Most entries are deleted before they get there, and those of a load are compressed already.

@@ -51,8 +51,10 @@ final class SstStaging {
     private final AtomicLong writtenFiles = new AtomicLong();
     private final Path directory;
     private final Env env;
+    private final OpenFiles openFiles;
 
-    SstStaging(Path directory, Env env) {
+    SstStaging(Path directory, Env env, OpenFiles openFiles) {
+        this.openFiles = openFiles;
         this.directory = directory;
         this.env = env;
     }
@@ -170,6 +172,7 @@ final class SstStaging {
             for (Path file : files) {
                 links.add((usesLinks ? link(file) : file).toString());
             }
+            openFiles.add(files.size(), db);
             db.ingestExternalFile(handle, links, options);
         } catch (IOException e) {
             throw failed("read", collection, e);

@@ -352,6 +352,11 @@ public final class BlockStore implements KvStore {
     }
 
     @Override
+    public KvCursor passing(Family family, byte @Nullable [] lower, byte @Nullable [] upper) {
+        return stored.passing(family, lower, upper);
+    }
+
+    @Override
     public KvSnapshot snapshot() {
         return stored.snapshot();
     }

@@ -155,7 +155,7 @@ final class ReplicaChecksums {
             int bytes = 0;
             Family rows = RegionData.ROWS.get(family);
             byte[] upper = RegionData.upper(replica.region);
-            try (KvCursor cursor = replica.view.cursor(rows, RegionData.lower(replica.region), upper)) {
+            try (KvCursor cursor = replica.view.passing(rows, RegionData.lower(replica.region), upper)) {
                 for (boolean more = cursor.seek(from); more; more = cursor.next()) {
                     if (bytes >= settings.stepBytes()) {
                         from = cursor.key();

@@ -254,7 +254,7 @@ public final class OutgoingSnapshots {
                 ? Math.min(request.getMaxBytes(), settings.chunkBytes())
                 : settings.chunkBytes();
         int bytes = 0;
-        try (KvCursor cursor = from.view.cursor(family, lower, RegionData.upper(from.region))) {
+        try (KvCursor cursor = from.view.passing(family, lower, RegionData.upper(from.region))) {
             for (boolean more = cursor.seek(start); more; more = cursor.next()) {
                 if (bytes >= maxBytes) {
                     chunk.setDone(false).setNext(UnsafeByteOperations.unsafeWrap(cursor.key()));

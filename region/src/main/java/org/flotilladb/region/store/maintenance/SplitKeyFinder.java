@@ -95,8 +95,8 @@ public final class SplitKeyFinder {
     public boolean step() {
         int rows = 0;
         int read = 0;
-        try (KvCursor versions = data.cursor(Family.WRITE, lower, upper);
-                KvCursor large = data.cursor(Family.DEFAULT, lower, upper);
+        try (KvCursor versions = data.passing(Family.WRITE, lower, upper);
+                KvCursor large = data.passing(Family.DEFAULT, lower, upper);
                 KvCursor locks = data.cursor(Family.LOCK, lower, upper)) {
             KvCursor[] cursors = {versions, large, locks};
             for (int i = 0; i < from.length; i++) {

@@ -31,6 +31,9 @@ public final class MvccReader {
         }
     }
 
+    /** A page of so many rows belongs to a long scan. */
+    private static final int PASSING_ROWS = 1024;
+
     private MvccReader() {}
 
     /**
@@ -97,7 +100,9 @@ public final class MvccReader {
         byte[] lower = MvccKeys.lowerBound(span.start());
         byte[] upper = MvccKeys.upperBound(span.end());
         Page page;
-        try (KvCursor writes = cursor(reader, Family.WRITE, lower, upper, reverse)) {
+        try (KvCursor writes = !reverse && limits.rows >= PASSING_ROWS
+                ? reader.passing(Family.WRITE, lower, upper)
+                : cursor(reader, Family.WRITE, lower, upper, reverse)) {
             page = new Scan(reader, writes, lower, readTs, reverse).run(limits);
         }
         // Searches only the range of the page for locks. Each released lock leaves a tombstone, which is as expensive

@@ -137,7 +137,7 @@ public final class VersionCollector {
 
     private void stepVersions() {
         int read = 0;
-        try (KvCursor cursor = data.cursor(KvStore.Family.WRITE, lower, upper)) {
+        try (KvCursor cursor = data.passing(KvStore.Family.WRITE, lower, upper)) {
             int rows = 0;
             for (boolean more = cursor.seek(versionsFrom); more; more = cursor.next()) {
                 if (rows++ == STEP_ROWS || read >= STEP_BYTES) {

@@ -86,7 +86,7 @@ public final class RegionCopy {
     static void read(KvReader from, Region region, Rows rows) {
         byte[] lower = RegionData.lower(region) == null ? NO_KEY : RegionData.lower(region);
         for (Family family : RegionData.ROWS) {
-            try (KvCursor cursor = from.cursor(family, lower, RegionData.upper(region))) {
+            try (KvCursor cursor = from.passing(family, lower, RegionData.upper(region))) {
                 for (boolean more = cursor.seek(lower); more; more = cursor.next()) {
                     rows.put(family, cursor.key(), cursor.value());
                 }

@@ -100,6 +100,35 @@ class RocksStoresTest {
         }
     }
 
+    @Test
+    void passOverManyRowsLeavesTheCacheToOtherReads() {
+        int cacheBytes = 8 << 20;
+        try (RocksKvStore store = new RocksKvStore(directory.resolve("data"), DataMemory.of(cacheBytes))) {
+            try (KvStore.Collection rows = store.collect("rows")) {
+                for (int i = 10_000; i < 30_000; i++) {
+                    rows.put(
+                            KvStore.Family.WRITE,
+                            ByteBuffer.allocate(4).putInt(i).array(),
+                            new byte[1000]);
+                }
+                rows.finish();
+            }
+            store.ingest("rows");
+            for (int i = 10_000; i < 30_000; i += 500) {
+                try (KvStore.KvCursor page = store.passing(KvStore.Family.WRITE, null, null)) {
+                    assertTrue(page.seek(ByteBuffer.allocate(4).putInt(i).array()));
+                    for (int step = 1; step < 500; step++) {
+                        assertTrue(page.next());
+                    }
+                }
+            }
+            long afterPass = store.nativeMemory().cacheBytes();
+            store.forEach(KvStore.Family.WRITE, new byte[0], null, row -> {});
+            assertTrue(afterPass < cacheBytes * 0.7, afterPass + " bytes");
+            assertTrue(store.nativeMemory().cacheBytes() > cacheBytes * 0.9);
+        }
+    }
+
     /** A reused file gets the next number and keeps its inode. Otherwise each number would be a new file. */
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no keys")
@@ -336,7 +365,7 @@ class RocksStoresTest {
             Path data = Files.createDirectories(windows.getPath("C:\\shop\\data"));
             DatabaseRepair.noteDamage(data, "a test");
             assertTrue(DatabaseRepair.isNoted(data));
-            SstStaging staging = new SstStaging(data.resolveSibling("data.incoming"), null);
+            SstStaging staging = new SstStaging(data.resolveSibling("data.incoming"), null, new OpenFiles(directory));
             try (KvStore.Collection empty = staging.begin("snapshot", family -> new Options(), () -> {})) {
                 empty.finish();
             }
