@@ -1,19 +1,23 @@
 package org.flotilladb.region.store;
 
 import static org.flotilladb.proto.Family.FAMILY_LOCK;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Random;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.store.maintenance.SplitKeyEstimate;
 import org.flotilladb.region.store.maintenance.SplitKeyFinder;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.replica.RegionLoad;
@@ -51,6 +55,29 @@ class RegionSurveyTest {
         assertEquals(
                 List.of(ByteString.copyFrom(key(30_000)), ByteString.copyFrom(key(70_000))),
                 survey(region(0, 99_999), 1000 * ROW_BYTES).borders());
+    }
+
+    @Test
+    void estimateSplitsInTheMiddleHalfOfTheLimit() {
+        Random random = new Random(Long.getLong("flotilla.seed", 1));
+        write(0, 9000, 1);
+        for (int round = 0; round < 50; round++) {
+            int from = random.nextInt(4000);
+            int rows = 2000 + random.nextInt(3000);
+            byte[] key = SplitKeyEstimate.find(data, region(from, from + rows), 2000.0 / rows);
+            int piece = Integer.parseInt(new String(key, StandardCharsets.UTF_8).substring(1)) - from;
+            assertTrue(piece > 300 && piece < 1700, piece + " of " + rows + " rows from " + from);
+        }
+    }
+
+    @Test
+    void estimateSplitsBetweenTablesAndNeverWithinOneKey() {
+        write(0, 600, 1);
+        write(30_000, 31_000, 1);
+        write(70_000, 70_001, 2000);
+        assertArrayEquals(key(30_000), SplitKeyEstimate.find(data, region(0, 70_000), 1000.0 / 1600));
+        assertNull(SplitKeyEstimate.find(data, region(70_000, 99_999), 0.5));
+        assertNull(SplitKeyEstimate.find(data, region(80_000, 99_999), 0.5));
     }
 
     @Test

@@ -160,8 +160,8 @@ public final class SplitChecker {
                 work.scheduler.execute(() -> estimate(job));
             } else if (tooLarge(peer.load())) {
                 running = job;
-                SplitKeyFinder survey = new SplitKeyFinder(work.data, job.region, job.maxBytes);
-                work.scheduler.execute(() -> walk(job, survey));
+                Size size = peer.load().size();
+                work.scheduler.execute(() -> search(job, size));
             }
         }
     }
@@ -173,6 +173,21 @@ public final class SplitChecker {
                 job.peer.load().measured(size, job.writtenBefore);
                 changed.accept(job.peer);
             }));
+        });
+    }
+
+    private void search(Job job, Size size) {
+        read(job, () -> {
+            byte[] key = job.maxBytes > limits.handyBytes()
+                    ? SplitKeyEstimate.find(work.data, job.region, (double) job.maxBytes / size.bytes())
+                    : null;
+            if (key == null) {
+                walk(job, new SplitKeyFinder(work.data, job.region, job.maxBytes));
+            } else {
+                List<Size> halves = List.of(size.part(2), size.part(2));
+                work.loop.accept(() ->
+                        ended(job, () -> propose(job, List.of(ByteString.copyFrom(key)), halves, false)));
+            }
         });
     }
 
