@@ -155,6 +155,7 @@ class ImportCommandTest extends TransferFixture {
     @Test
     void importAsksAboutAmbiguousFiles() throws Exception {
         importFails(file("a.csv", "1,Ann\n2,Bob\n"), "add --no-header");
+        importFails(file("a.csv", "2024-01-31,Ann\n2024-02-01,Bob\n"), "add --no-header");
         importFails(file("b.csv", "a,,e\nb,c,d\n1,2,3\n"), "column 2 has values, but no name");
         Path dates = file("d.csv", "d\n01/02/2024\n");
         importFails(dates, "line 2 has '01/02/2024', which may be day/month or month/day");
