@@ -66,7 +66,7 @@ public final class DatabaseMirrors {
         return shared;
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 

@@ -249,6 +249,13 @@ public final class FlotillaSession implements MovableSession {
         } catch (KeySpaceException e) {
             failure = SqlErrorConverter.convert(e).getSQLException();
             throw failure;
+        } catch (RuntimeException e) {
+            if (!database.mirrors().isClosed()) {
+                throw e;
+            }
+            // The end of the process closes a database without waiting for its statements.
+            failure = SqlErrorConverter.closedUnderStatement(false, new SQLException(e));
+            throw failure;
         } finally {
             kept = loop.description() != null && loop.description().onlyReads() ? kept : null;
             call.end();

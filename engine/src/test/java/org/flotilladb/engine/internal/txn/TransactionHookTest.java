@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.SqlFixture;
 import org.junit.jupiter.api.AfterEach;
@@ -333,6 +334,19 @@ public class TransactionHookTest {
         run(session, "INSERT INTO T VALUES (2, 'b')");
         fixture.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
         assertEquals("08007", assertThrows(SQLException.class, session::commit).getSQLState());
+    }
+
+    @Test
+    void statementWhoseDatabaseClosesFailsWithAnSqlState() throws SQLException {
+        SqlDatabase closing = fixture.process();
+        SqlSession running = fixture.session(closing);
+        SQLException e = assertThrows(
+                SQLException.class,
+                () -> running.execute("SELECT 1", h2 -> {
+                    closing.close();
+                    throw new IllegalStateException("no transaction");
+                }));
+        assertEquals("08007", e.getSQLState());
     }
 
     @Test
