@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.engine.keyspace.TransactionMode.Isolation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,6 +84,29 @@ public abstract class KeySpaceContract {
             assertEquals(number == 15_000 ? "own" : "old", text(rows.value()));
         }
         assertFalse(rows.next());
+    }
+
+    @Test
+    public void sortedRunIsCommittedOnlyIntoAnUnusedSpan() {
+        commitRun("tc", "te");
+        assertEquals(
+                FailureKind.UNCONFIRMED,
+                assertThrows(KeySpaceException.class, () -> commitRun("td", "tf"))
+                        .kind());
+        assertEquals("ta=1 tb=2 tc=run te=run", committedRows());
+    }
+
+    private void commitRun(String first, String last) {
+        KeyRun run = new KeyRun(0);
+        run.add(bytes(first), bytes("run"));
+        run.add(bytes(last), bytes("run"));
+        StatementTransaction writer = begin(SNAPSHOT);
+        try {
+            writer.insertRun(run);
+            writer.commit();
+        } finally {
+            writer.rollback();
+        }
     }
 
     @Test

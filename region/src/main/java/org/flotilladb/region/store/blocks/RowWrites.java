@@ -49,9 +49,10 @@ final class RowWrites implements KvBatch {
         }
     }
 
-    /** The caller also names their spans in {@link #replacing}. */
+    /** A caller that knows the span of the rows uses {@link #replacing}. */
     @Override
     public void ingest(String name) {
+        replaced.add(KeySpan.ALL);
         stored.ingest(name);
     }
 

@@ -121,23 +121,22 @@ public final class RegionLoad {
 
     /** Counts a version, or the large value of one. */
     void wroteValue(boolean isVersion, int keyBytes, int valueBytes) {
-        Size more = new Size((long) keyBytes + valueBytes, isVersion ? 1 : 0);
-        size = size.plus(more);
-        written = written.plus(more);
-        largeBytes += isVersion ? 0 : valueBytes;
-        largeValues += isVersion ? 0 : 1;
+        wroteValues(isVersion, 1, keyBytes, valueBytes);
     }
 
     void ingested(RunFiles files) {
         RunFile versions = files.getVersions();
         RunFile large = files.getLargeValues();
-        Size more = new Size(
-                versions.getKeyBytes() + versions.getValueBytes() + large.getKeyBytes() + large.getValueBytes(),
-                versions.getRecords());
+        wroteValues(true, versions.getRecords(), versions.getKeyBytes(), versions.getValueBytes());
+        wroteValues(false, large.getRecords(), large.getKeyBytes(), large.getValueBytes());
+    }
+
+    private void wroteValues(boolean areVersions, long count, long keyBytes, long valueBytes) {
+        Size more = new Size(keyBytes + valueBytes, areVersions ? count : 0);
         size = size.plus(more);
         written = written.plus(more);
-        largeBytes += large.getValueBytes();
-        largeValues += large.getRecords();
+        largeBytes += areVersions ? 0 : valueBytes;
+        largeValues += areVersions ? 0 : count;
     }
 
     /** A deletion does not tell the size of its lock, so it takes the mean. */

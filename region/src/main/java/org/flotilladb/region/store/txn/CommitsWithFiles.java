@@ -71,7 +71,8 @@ final class CommitsWithFiles {
 
     /** Whether a commit at or below this timestamp is still missing in the log. */
     boolean hasAnyUpTo(long timestamp) {
-        return waiting.stream().anyMatch(each -> each.commitTs <= timestamp)
+        return !waiting.isEmpty()
+                && waiting.stream().anyMatch(each -> each.commitTs <= timestamp)
                 && !store.failPoints().hit("run-closed-before-files");
     }
 

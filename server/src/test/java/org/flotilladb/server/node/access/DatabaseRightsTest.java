@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.util.Map;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.driver.keyspace.KeyScope;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.factory.DatabaseUsers;
@@ -14,6 +15,7 @@ import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.ConfirmRequest;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.RegionRequest;
@@ -91,6 +93,30 @@ class DatabaseRightsTest {
         ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
         assertTrue(permits(rights, asyncPrewrite(own, own.concat(FOREIGN))));
         assertFalse(permits(rights, asyncPrewrite(own, FOREIGN)));
+    }
+
+    @Test
+    void sortedRunEndsInItsDatabase() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+        assertTrue(permits(rights, run(own, own, own.concat(FOREIGN))));
+        assertFalse(permits(rights, run(own, own, ByteString.copyFrom(new byte[] {-1}))));
+        assertFalse(permits(rights, run(own, ByteString.copyFrom(new byte[] {0}), own)));
+    }
+
+    private static RegionRequest.Builder run(ByteString declaredKey, ByteString first, ByteString last) {
+        KeyRun run = new KeyRun(0);
+        run.add(first.toByteArray(), new byte[1]);
+        run.add(last.toByteArray(), new byte[1]);
+        RegionRequest.Builder request = RegionRequest.newBuilder();
+        request.getPrewriteBuilder()
+                .setPrimary(declaredKey)
+                .addMutationsBuilder()
+                .setKind(MutationKind.RUN)
+                .setKey(declaredKey)
+                .setValue(ByteString.copyFrom(run.toBytes()));
+        return request;
     }
 
     private static RegionRequest.Builder asyncPrewrite(ByteString primary, ByteString secondary) {
