@@ -39,8 +39,13 @@ public interface JobInserts {
         /** Returns null if the row needs an INSERT, for example to find its error. */
         EncodedRow encode(Object[] row);
 
-        /** Whether one row may follow the other in a run. It always may unless the primary key gives the rows their numbers. */
-        boolean ascend(EncodedRow row, EncodedRow next);
+        /** The parameter that gives each row its number, or -1 if the table has no primary key of one integer. */
+        int keyParameter();
+
+        /** Whether one row may follow the other in a run. */
+        default boolean ascend(EncodedRow row, EncodedRow next) {
+            return keyParameter() < 0 || row.number() < next.number();
+        }
     }
 
     @SuppressWarnings("ArrayRecordComponent")

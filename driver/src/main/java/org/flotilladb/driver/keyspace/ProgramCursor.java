@@ -23,7 +23,7 @@ final class ProgramCursor implements ResultCursor {
     private static final int MAX_REQUEST_ROWS = 16_384;
     private static final int MAX_PAGE_BYTES = 1 << 20;
     private static final int MAX_PARTS = 32;
-    /** A scan in fewer Regions cuts them into so many parts. */
+    /** So many parts at the front work at the same time. Later Regions soon wait for them, if they are large. */
     private static final int MAX_CUT_PARTS = 8;
 
     /** A part receives no request while its unused responses have this size. */
@@ -182,7 +182,8 @@ final class ProgramCursor implements ResultCursor {
         byte[] partEnd = part.end;
         int last = index;
         wantedParts = Math.min(MAX_CUT_PARTS, wantedParts + 1);
-        for (byte[] key : KeySteps.after(answeredFrom, part.from, partEnd, wantedParts - parts.size())) {
+        int count = Math.min(wantedParts - index - 1, MAX_PARTS + MAX_CUT_PARTS - parts.size());
+        for (byte[] key : KeySteps.after(answeredFrom, part.from, partEnd, count)) {
             parts.get(last).end = key;
             parts.add(++last, new Part(key, partEnd));
         }

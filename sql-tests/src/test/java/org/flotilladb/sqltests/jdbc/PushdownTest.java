@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.flotilladb.engine.Shortcut;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -52,6 +53,30 @@ class PushdownTest {
         for (int id = 50; id < 1000; id += 50) {
             rows(database.flotilla, "CALL FLOTILLA_SPLIT('" + table + "', " + id + ")");
         }
+    }
+
+    @Test
+    void indexBuildsGetTheColumnsThatTheyNeedFromTheStores() throws SQLException {
+        database.assertSame(
+                "CREATE TABLE narrow (id INT NOT NULL, dropped INT, g SMALLINT, n INT, s VARCHAR, other INT NOT NULL)",
+                "INSERT INTO narrow SELECT x, 0, MOD(x, 7), NULLIF(x, 5), 'row ' || x, x FROM SYSTEM_RANGE(1, 11000)",
+                "ALTER TABLE narrow DROP COLUMN dropped",
+                "ALTER TABLE narrow ADD COLUMN added INT DEFAULT 3",
+                "ALTER TABLE narrow ALTER COLUMN g SET DATA TYPE BIGINT");
+        long before = Shortcut.FILTER_AT_STORES.uses();
+        database.assertSame("CREATE INDEX ON narrow (added, g DESC)");
+        assertTrue(Shortcut.FILTER_AT_STORES.uses() > before);
+        database.assertSame(
+                "ALTER TABLE narrow ADD UNIQUE (n)",
+                "ALTER TABLE narrow ADD PRIMARY KEY (id, other)",
+                "SELECT COUNT(*), SUM(n) FROM narrow WHERE added = 3 AND g = 2");
+        for (String failing : List.of("ADD UNIQUE (g)", "ADD (c INT UNIQUE CHECK (other < 11000))")) {
+            assertTrue(assertThrows(SQLException.class, () -> rows(database.flotilla, "ALTER TABLE narrow " + failing))
+                    .getSQLState()
+                    .startsWith("23"));
+        }
+        assertEquals(
+                List.of(), rows(database.flotilla, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE FINDING <> 'SUMMARY'"));
     }
 
     private static String plan(Connection connection, String query) throws SQLException {
@@ -144,6 +169,10 @@ class PushdownTest {
         String query = "SELECT COUNT(*), SUM(id), MAX(id) FROM uneven";
         assertPlanHas(database.flotilla, query, "(aggregated at the Stores)");
         database.assertSame(query, "SELECT id FROM uneven WHERE id / 1000 * 1000 = id");
+        for (long root = 76_000; root < 80_000; root += 400) {
+            rows(database.flotilla, "CALL FLOTILLA_SPLIT('uneven', " + root * root + ")");
+        }
+        database.assertSame(query);
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
@@ -21,6 +22,7 @@ import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.server.cli.CapturedMain;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -65,7 +67,17 @@ class SortedImportTest extends TransferFixture {
     @AfterEach
     void restoreDefaults() throws SQLException {
         Optimization.SORTED_RUNS.setOff(false);
+        ShortcutProbe.uninstall();
         execute("SET MODE REGULAR");
+    }
+
+    private static void sortSmallFiles() {
+        new ShortcutProbe() {
+            @Override
+            protected int maxRows() {
+                return 10;
+            }
+        }.install();
     }
 
     private <T> T anyOf(List<T> choices) {
@@ -117,6 +129,52 @@ class SortedImportTest extends TransferFixture {
             }
             assertBothWaysAgree(setUp, csv.toString(), random.nextBoolean());
         }
+    }
+
+    @Test
+    void generatedFilesInAnotherOrderGetTheRowsAndErrorsOfInsert() throws Exception {
+        sortSmallFiles();
+        for (int round = 0; round < Integer.getInteger("flotilla.runs", 24); round++) {
+            Type type = TYPES.get(round % TYPES.size());
+            List<String> ids = IntStream.range(-5, 15).mapToObj(String::valueOf).collect(Collectors.toList());
+            ids.add(anyOf(List.of("+20", "9223372036854775807", "-9223372036854775808", "20.0", "007", "x", "")));
+            Collections.shuffle(ids, random);
+            String csv = ids.stream()
+                    .map(id -> anyOf(type.texts.subList(0, type.texts.size() - 1)) + "," + id + "\n")
+                    .collect(Collectors.joining("", "a,id\n", ""));
+            assertBothWaysAgree("CREATE TABLE t (id BIGINT PRIMARY KEY, a " + type.sql + ")", csv, true);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"ä\"", "null", "\"\\ud800\"", "{\"a\": [1]}", "1.50"})
+    void valuesOfJsonKeepTheirKindsInAnotherOrder(String value) throws Exception {
+        sortSmallFiles();
+        Path file = file(
+                "t.jsonl",
+                IntStream.range(0, 20)
+                        .mapToObj(i -> "{\"id\": %d%s}\n"
+                                .formatted(20 - i, i < 3 ? "" : ", \"j\": %1$s, \"s\": %1$s".formatted(value)))
+                        .collect(Collectors.joining()));
+        String setUp = "CREATE TABLE t (id INT PRIMARY KEY, j JSON, s VARCHAR)";
+        assertEquals(outcome(true, setUp, file, false), outcome(false, setUp, file, false));
+    }
+
+    @Test
+    void fileInAnotherOrderIsSortedAndContinuesAfterACorrection() throws Exception {
+        int count = 60_000;
+        execute("CREATE TABLE t (id INT PRIMARY KEY, n INT, note VARCHAR)");
+        String csv = IntStream.range(0, count)
+                .map(i -> (int) (i * 7919L % count))
+                .mapToObj(id -> id + "," + (id == 55_000 ? "wrong" : id) + "," + "x".repeat(60) + "\n")
+                .collect(Collectors.joining("", "id,n,note\n", ""));
+        long line = csv.substring(0, csv.indexOf("wrong")).lines().count();
+        importFails(file("t.csv", csv), "line " + line + ", column N");
+        assertEquals(List.of("TRUE"), rows("SELECT COUNT(*) = MAX(id) + 1 AND COUNT(*) > 50000 FROM t"));
+        importFails(file("t.csv", csv.replace("\n7919,7919,", "\n7919,1,")), "these rows of the file have changed");
+        Path moved = file("moved.csv", csv.replace("wrong", "55000"));
+        assertContains(succeeds("import", moved, "--table", "t").out(), "Continuing job");
+        assertEquals(List.of(String.valueOf(count)), rows("SELECT COUNT(*) FROM t WHERE id = n"));
     }
 
     @ParameterizedTest

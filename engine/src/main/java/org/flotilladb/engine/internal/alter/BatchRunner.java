@@ -19,6 +19,9 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  */
 final class BatchRunner {
 
+    /** The threads that {@link #put}: one transaction is prepared while the Stores write the other. */
+    static final int WRITERS = 2;
+
     private static final int MAX_ATTEMPTS = 32;
     private static final Predicate<Exception> IS_CONFLICT = ConflictBackoff.after(FailureKind.CONFLICT);
     private static final Predicate<Exception> IS_TOO_LARGE = ConflictBackoff.after(FailureKind.TOO_LARGE);

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -153,6 +154,18 @@ final class ChangePlan implements AutoCloseable {
     /** Returns whether the job fills a new table. Otherwise it writes at most index entries. */
     boolean writesRows() {
         return target != null && !before.containsKey(target.physicalId());
+    }
+
+    /** Returns the columns that the new indexes and {@link #check} read, or null for all. */
+    BitSet columnsForIndexes() {
+        if (!writesRows() && newConstraints.stream().anyMatch(ConstraintCheck.class::isInstance)) {
+            return null;
+        }
+        return Stream.concat(
+                        newlyRequired.stream(), newIndexes.stream().flatMap(index -> Stream.of(index.getColumns())))
+                .mapToInt(Column::getColumnId)
+                .filter(id -> id != SearchRow.ROWID_INDEX)
+                .collect(BitSet::new, BitSet::set, BitSet::or);
     }
 
     List<ForeignKeyCheck> newForeignKeys() {

@@ -1,19 +1,24 @@
 package org.flotilladb.engine.internal.alter;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
+import org.flotilladb.base.SortedEntries;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.RunWriter;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.pushdown.ScanPushdown;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowLimits;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
+import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
 import org.h2.result.Row;
 
 /**
@@ -22,9 +27,6 @@ import org.h2.result.Row;
  * of a row, but the change log names these values. Used once, by the thread of the job.
  */
 final class IndexBuild {
-
-    /** One transaction is prepared while the Stores write the other. */
-    private static final int WRITERS = 2;
 
     private final ChangePlan plan;
     private final KeySpaceTable target;
@@ -46,16 +48,25 @@ final class IndexBuild {
 
     /** Ends the phase. The rows are those of the table after the statement: a complete copy, or those that the sessions write. */
     void run() throws SQLException {
-        try (SortedEntries entries = new SortedEntries()) {
+        try (SortedEntries entries = new SortedEntries(IndexBuild::sortFailed)) {
             batches.read(reader -> collect(reader, entries));
             write(entries.sorted());
         }
         batches.run((transaction, next, maxKeys) -> next.endRows());
     }
 
-    private Void collect(KeyTransaction reader, SortedEntries entries) throws SQLException {
-        KeyCursor rows =
-                reader.scan(target.rowsPrefix(), KeyBytes.after(target.rowsPrefix()), false, KeyTransaction.BULK);
+    static DbException sortFailed(IOException e) {
+        return DbException.get(
+                ErrorCode.IO_EXCEPTION_1,
+                e,
+                "A large index is sorted in a temporary file: make room in " + System.getProperty("java.io.tmpdir")
+                        + ", or set java.io.tmpdir to another directory. " + e.getMessage());
+    }
+
+    private Void collect(StatementTransaction reader, SortedEntries entries) throws SQLException {
+        byte[] start = target.rowsPrefix();
+        KeyCursor rows = new ScanPushdown(session, target, target.layout(), reader, start, KeyBytes.after(start), -1)
+                .bulkRows(plan.columnsForIndexes());
         for (boolean hasMore = true; hasMore; ) {
             job.progress("reading rows", rowCount, plan.estimatedRows());
             try (OwnedJob.Step step = job.step()) {
@@ -90,7 +101,7 @@ final class IndexBuild {
     }
 
     private void write(Iterator<Map.Entry<byte[], byte[]>> sorted) throws SQLException {
-        try (RunWriter writer = new RunWriter(WRITERS, batches::put)) {
+        try (RunWriter writer = new RunWriter(BatchRunner.WRITERS, batches::put)) {
             long written = 0;
             for (Map.Entry<byte[], byte[]> entry = nextOf(sorted), next; entry != null; entry = next, written++) {
                 for (next = nextOf(sorted);

@@ -8,12 +8,15 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.flotilladb.engine.RunWriter;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.QueryStreams;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.RowLimits;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.command.query.Query;
@@ -36,6 +39,11 @@ final class QueryCopy implements ResultTarget {
     private final RowCopier copier;
     private final SessionLocal session;
     private final List<Row> pending = new ArrayList<>();
+
+    /** Takes the rows of a large result while they ascend. */
+    private final RunWriter runs;
+
+    private boolean takesRuns;
     private long pendingBytes;
     private long rowCount;
 
@@ -49,6 +57,8 @@ final class QueryCopy implements ResultTarget {
         this.job = job;
         this.copier = new RowCopier(database, plan, batches.state(), job);
         this.session = plan.run().h2();
+        this.runs = new RunWriter(BatchRunner.WRITERS, batches::put);
+        this.takesRuns = copier.fitsRuns();
     }
 
     /** @param snapshot has read the catalog of the plan */
@@ -57,7 +67,7 @@ final class QueryCopy implements ResultTarget {
         // Lazy mode keeps the rows of views off the heap.
         session.setLazyQueryExecution(true);
         job.interruptWith(session::cancel);
-        try {
+        try (runs) {
             plan.run().evaluate(snapshot, connection -> {
                 try (FunctionPath path = new FunctionPath(session)) {
                     runQuery(statement.query());
@@ -96,21 +106,37 @@ final class QueryCopy implements ResultTarget {
             endStream.run();
             session.endStatement();
         }
+        runs.flush();
         write(pending);
     }
 
     @Override
     public void addRow(Value... values) {
-        Row row = newRow(values, ++rowCount);
+        try {
+            add(newRow(values, ++rowCount));
+        } catch (SQLException e) {
+            throw DbException.convert(e);
+        }
+    }
+
+    private void add(Row row) throws SQLException {
+        // Runs have no checkpoint. That of the first batch tells the next owner to begin with another table.
+        if (takesRuns && batches.state().rowsDone > 0) {
+            if (row.getKey() > highestNumber) {
+                highestNumber = row.getKey();
+                if (runs.add(target.rowKey(highestNumber), RowLimits.encode(target, row))) {
+                    job.progress("copying rows", rowCount, 0);
+                }
+                return;
+            }
+            takesRuns = false;
+            runs.flush();
+        }
         pending.add(row);
         pendingBytes +=
                 Stream.of(row.getValueList()).mapToLong(Value::getMemory).sum();
-        if (pending.size() == KeyBatch.MAX_KEYS || pendingBytes >= KeyBatch.MAX_BYTES) {
-            try {
-                write(pending);
-            } catch (SQLException e) {
-                throw DbException.convert(e);
-            }
+        if (pending.size() >= ShortcutProbe.rows(KeyBatch.MAX_KEYS) || pendingBytes >= KeyBatch.MAX_BYTES) {
+            write(pending);
             pendingBytes = 0;
         }
     }
@@ -140,7 +166,7 @@ final class QueryCopy implements ResultTarget {
     private void write(List<Row> rows) throws SQLException {
         while (!rows.isEmpty()) {
             long doneBefore = batches.state().rowsDone;
-            job.progress("copying rows", doneBefore, 0);
+            job.progress("copying rows", rowCount - rows.size(), 0);
             batches.runPaced((transaction, next, maxKeys) -> {
                 List<Row> batch = rows.subList(0, Math.min(rows.size(), maxKeys));
                 if (target.getMainIndexColumn() != SearchRow.ROWID_INDEX) {

@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import org.flotilladb.base.SortedEntries;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -50,7 +51,7 @@ final class RowCheck {
      * @param step called from time to time with the number of rows that were read. It may pause or throw
      */
     void run(LongConsumer step) throws SQLException {
-        try (SortedEntries entries = new SortedEntries()) {
+        try (SortedEntries entries = new SortedEntries(IndexBuild::sortFailed)) {
             long rowCount = 0;
             for (byte[] next = sourceRows; next != null; ) {
                 step.accept(rowCount);

@@ -23,7 +23,7 @@ public final class AutonomousTransactions {
 
     /** The reads of one transaction. */
     public interface Reads<T, E extends Exception> {
-        T run(KeyTransaction reader) throws E;
+        T run(StatementTransaction reader) throws E;
     }
 
     private final KeySpace keySpace;
@@ -82,7 +82,7 @@ public final class AutonomousTransactions {
 
     /** Runs reads at one timestamp, and ends their transaction. An open one would delay MVCC garbage collection. */
     public <T, E extends Exception> T read(Reads<T, E> reads) throws E {
-        KeyTransaction reader = reader();
+        StatementTransaction reader = reader();
         try {
             return reads.run(reader);
         } finally {
@@ -91,7 +91,7 @@ public final class AutonomousTransactions {
     }
 
     /** Begins a transaction whose reads share one timestamp. The caller rolls it back. */
-    public KeyTransaction reader() {
+    public StatementTransaction reader() {
         return keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, LOCK_TIMEOUT_MS));
     }
 

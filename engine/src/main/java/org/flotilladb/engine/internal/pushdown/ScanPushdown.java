@@ -16,6 +16,7 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
 import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
@@ -120,6 +121,22 @@ public final class ScanPushdown {
                 ? null
                 : atStores(program.with(layout), program.order() == null ? search.keyCount() : ALL_ROWS);
         return results == null ? null : new QueryFeed(session, rowsOf(results, stepOf(program))::next, null);
+    }
+
+    /**
+     * All rows, for a job that reads them once.
+     *
+     * @param columns the others may have any value; null for all
+     */
+    public KeyCursor bulkRows(BitSet columns) {
+        ResultCursor results = columns == null || !transaction.canEvaluate(start, end)
+                ? null
+                : atStores(
+                        new ScanProgram(ScanProgram.ALL_ROWS, columns, false, List.of(), List.of()).with(layout),
+                        ALL_ROWS);
+        return results == null
+                ? transaction.scan(start, end, false, KeyTransaction.BULK)
+                : new QueryFeed(session, rowsOf(results, null)::next, null);
     }
 
     /**

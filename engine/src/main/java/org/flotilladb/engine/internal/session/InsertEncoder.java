@@ -177,8 +177,8 @@ final class InsertEncoder implements JobInserts.Encoder {
     }
 
     @Override
-    public boolean ascend(JobInserts.EncodedRow row, JobInserts.EncodedRow next) {
-        return !isNumbered() || row.number() < next.number();
+    public int keyParameter() {
+        return isNumbered() ? targets[mainColumn].parameter : -1;
     }
 
     private boolean isNumbered() {

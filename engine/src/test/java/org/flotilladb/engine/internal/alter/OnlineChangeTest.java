@@ -438,6 +438,19 @@ class OnlineChangeTest {
     }
 
     @Test
+    void createTableAsKeepsItsRowsWhenTheyStopAscending() throws SQLException {
+        String statement = "CREATE TABLE c(id INT PRIMARY KEY, x INT UNIQUE, g INT)"
+                + " AS SELECT CASE WHEN x <= 9000 THEN 2 * x ELSE 2 * (x - 5000) + 1 END, x, 0 FROM SYSTEM_RANGE(1, 15000)";
+        onH2(statement);
+        run(owner, statement);
+        assertJobs("DONE");
+        assertLikeH2("c");
+        String repeated = "CREATE TABLE d(id INT PRIMARY KEY) AS SELECT LEAST(x, 11000) FROM SYSTEM_RANGE(1, 11001)";
+        assertEquals("23505", fails(owner, repeated).getSQLState());
+        assertSound();
+    }
+
+    @Test
     void changesWithoutRowsAndStatementsWithErrorsStartNoJob() throws SQLException {
         run(
                 owner,

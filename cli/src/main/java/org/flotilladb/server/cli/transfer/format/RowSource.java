@@ -1,17 +1,11 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import java.io.Closeable;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.server.cli.common.CliException;
 
-/** One pass over the rows of a file. Used by one thread at a time. */
-public interface RowSource extends Closeable {
-
-    /** Returns the next row that is not empty, or null at the end. Throws if the rest cannot be split into rows. */
-    SourceRow next() throws IOException;
-
+/** A pass over the rows of a file, in their order. */
+public interface RowSource extends RowPass {
     /** The names of the columns; null for a column without a name. In JSON, each row may add names. */
     List<String> names();
 

@@ -12,7 +12,7 @@ import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.EncodedRow;
 import org.flotilladb.server.cli.common.BackgroundTask;
 import org.flotilladb.server.cli.transfer.format.LongValue;
-import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.RowPass;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.types.InvalidValueException;
 import org.flotilladb.server.cli.transfer.types.TableColumn;
@@ -53,14 +53,14 @@ final class ConvertedRows implements Closeable {
     private long pendingBytes;
     private boolean hasEnded;
 
-    private final RowSource in;
+    private final RowPass in;
     private final int[] fields;
     private final String[] columnNames;
     private final ValueConverter[] converters;
     private final RowFingerprint fingerprint = new RowFingerprint();
 
     /** @param columns the columns of the table, in the order of the plan */
-    ConvertedRows(RowSource in, ImportPlan plan, List<TableColumn> columns) {
+    ConvertedRows(RowPass in, ImportPlan plan, List<TableColumn> columns) {
         this.in = in;
         this.fields =
                 plan.mappings().stream().mapToInt(ImportPlan.Mapping::field).toArray();

@@ -17,10 +17,10 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.BackgroundTask;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.format.RowFile;
-import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.types.FileSurvey;
 import org.flotilladb.server.cli.transfer.types.NotationOptions;
@@ -33,12 +33,18 @@ public final class FileImport implements AutoCloseable {
     private final ImportOptions options;
     private final BackgroundTask<FileSurvey> surveyTask;
 
+    private final ProgressBar bar = ProgressBar.onStandardError();
+
+    /** Set when the caller prints nothing more, so that the survey may show its progress. */
+    private volatile boolean awaitsSurvey;
+
     private Connection connection;
     private PrintStream report;
     private BooleanSupplier cancelled;
     private TableName table;
     private volatile boolean tableExists;
     private FileSurvey survey;
+    private ImportOrder order;
 
     /** Null before the first row. */
     private RowLoader loader;
@@ -61,7 +67,11 @@ public final class FileImport implements AutoCloseable {
         }
         this.file = file;
         this.options = options;
-        this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations, () -> !tableExists));
+        this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations, () -> !tableExists, rows -> {
+            if (awaitsSurvey) {
+                bar.rows("Checking the file", rows, 0);
+            }
+        }));
     }
 
     /** Returns whether the import is complete: no row is rejected, and identity columns continue after the rows. */
@@ -74,7 +84,10 @@ public final class FileImport implements AutoCloseable {
                 ? TableName.ofFile(connection, Path.of(file.source().name()))
                 : TableName.parse(connection, options.table);
         tableExists = table.exists(connection);
-        survey = surveyTask.result();
+        awaitsSurvey = true;
+        try (bar) {
+            survey = surveyTask.result();
+        }
         SourceRow malformed = survey.firstMalformed();
         if (malformed != null && options.errors == null) {
             throw new CliException("line " + malformed.line() + ": " + malformed.problem() + "; correct it, or "
@@ -94,6 +107,7 @@ public final class FileImport implements AutoCloseable {
             report.println("Nothing was imported (--dry-run).");
             return true;
         }
+        order = new ImportOrder(connection, table, survey, plan, this::showSorted);
         try (ImportJob job = new ImportJob(connection, file.source(), " into " + table, this::beginsWith)) {
             decideOnUnfinishedJob(job, plan);
             loadOrExplain(job, plan);
@@ -108,9 +122,16 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private boolean beginsWith(ImportCheckpoint checkpoint) throws IOException {
-        try (RowSource in = file.inspect()) {
-            return checkpoint.readRows() > 0 && new RowFingerprint().skipTo(in, checkpoint);
+    private void showSorted(long rows) {
+        if (cancelled.getAsBoolean()) {
+            throw new CliException("the import was interrupted");
+        }
+        bar.rows("Sorting the file", rows, survey.rows());
+    }
+
+    private boolean beginsWith(ImportCheckpoint checkpoint) throws IOException, SQLException {
+        try (bar) {
+            return checkpoint.readRows() > 0 && order.continues(checkpoint);
         }
     }
 
@@ -145,9 +166,15 @@ public final class FileImport implements AutoCloseable {
 
     private void load(ImportJob job, ImportPlan plan, List<TableColumn> columns, RowLoader.Errors errors)
             throws IOException, SQLException {
-        RowLoader.Passes passes = () -> new ConvertedRows(file.open(), plan, columns);
+        if (job.committed().readRows() == 0) {
+            try (bar) {
+                order.begin();
+            }
+        }
+        boolean fits = job.committed().readRows() == 0 || beginsWith(job.committed());
+        RowLoader.Passes passes = () -> new ConvertedRows(order.open(), plan, columns);
         try (ConvertedRows reader = passes.open()) {
-            if (!reader.skipTo(job.committed())) {
+            if (!fits || !reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }
             job.start();
@@ -236,5 +263,8 @@ public final class FileImport implements AutoCloseable {
     @Override
     public void close() {
         surveyTask.close();
+        if (order != null) {
+            order.close();
+        }
     }
 }

@@ -38,7 +38,7 @@ public final class ImportJob implements AutoCloseable {
 
     /** Tells whether a checkpoint was taken in this file. */
     interface ContentTest {
-        boolean fits(ImportCheckpoint checkpoint) throws IOException;
+        boolean fits(ImportCheckpoint checkpoint) throws IOException, SQLException;
     }
 
     /**

@@ -2,7 +2,7 @@ package org.flotilladb.server.cli.transfer.load;
 
 import java.io.IOException;
 import org.flotilladb.server.cli.transfer.format.LongValue;
-import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.RowPass;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 
 /** Identifies the first rows of a file by their values. Checkpoints store it. Used by one thread at a time. */
@@ -21,7 +21,7 @@ final class RowFingerprint {
     }
 
     /** Reads the rows before a checkpoint. Returns false if they are not the rows that the import has read then. */
-    boolean skipTo(RowSource in, ImportCheckpoint checkpoint) throws IOException {
+    boolean skipTo(RowPass in, ImportCheckpoint checkpoint) throws IOException {
         while (rows < checkpoint.readRows()) {
             SourceRow row = in.next();
             if (row == null) {

@@ -67,6 +67,11 @@ final class ColumnProfile {
     /** The formulas without a result. */
     final ValueTally uncalculated = new ValueTally();
 
+    /** Whether a small integer follows a larger one. */
+    boolean hasDescent;
+
+    private long lastInteger = Long.MIN_VALUE;
+
     boolean hasCommaInNumber;
     boolean exceedsLong;
     boolean hasTimeOfDay;
@@ -187,6 +192,11 @@ final class ColumnProfile {
     /** Returns null if the value is not a number. */
     private Family number(long line, String value, boolean isLiteral, boolean choosesType) {
         if (NumberText.isSmallInteger(value)) {
+            if (!hasDescent) {
+                long before = lastInteger;
+                lastInteger = Long.parseLong(value);
+                hasDescent = lastInteger < before;
+            }
             for (int i = 0; i < numberStyles.length && !isLiteral && choosesType; i++) {
                 numberStyles[i].addSmallInteger(line, value);
             }

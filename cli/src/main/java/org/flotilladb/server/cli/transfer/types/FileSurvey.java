@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -49,12 +50,16 @@ public final class FileSurvey {
      */
     public record ChosenType(String sql, String reason) {}
 
-    /** @param needsTypes becomes false when it is known that {@link #type} will not be called, which halves the work for each value */
-    public FileSurvey(RowFile file, NotationOptions options, BooleanSupplier needsTypes) throws IOException {
+    /**
+     * @param needsTypes becomes false when it is known that {@link #type} will not be called, which halves the work for each value
+     * @param progress receives the number of rows so far
+     */
+    public FileSurvey(RowFile file, NotationOptions options, BooleanSupplier needsTypes, LongConsumer progress)
+            throws IOException {
         this.file = file;
         this.options = options;
         try (RowSource in = file.inspect()) {
-            SourceRow last = read(in, needsTypes);
+            SourceRow last = read(in, needsTypes, progress);
             names = in.names();
             notes = new ArrayList<>(in.notes());
             if (last != null
@@ -67,12 +72,13 @@ public final class FileSurvey {
     }
 
     /** Reads on while other threads look at the rows before, each at its own columns. Returns the last row, or null. */
-    private SourceRow read(RowSource in, BooleanSupplier needsTypes) throws IOException {
+    private SourceRow read(RowSource in, BooleanSupplier needsTypes, LongConsumer progress) throws IOException {
         SourceRow last = null;
         try (Workers workers = new Workers("flotilla-import", THREADS)) {
             CompletableFuture<?> earlier = CompletableFuture.completedFuture(null);
             for (List<SourceRow> chunk = readChunk(in); !chunk.isEmpty(); chunk = readChunk(in)) {
                 last = chunk.getLast();
+                progress.accept(rows);
                 BackgroundTask.resultOf(earlier);
                 widen(in.names().size());
                 earlier = start(chunk, needsTypes.getAsBoolean(), workers);
@@ -157,6 +163,11 @@ public final class FileSurvey {
                 || profiles.get(column).uncalculated.any();
     }
 
+    /** Whether the integers of a column are out of order. */
+    public boolean hasDescent(int column) {
+        return profiles.get(column).hasDescent;
+    }
+
     /** Throws if a formula of the column has no result. */
     public void requireResults(int column) {
         ValueTally formulas = profiles.get(column).uncalculated;
@@ -179,7 +190,7 @@ public final class FileSurvey {
             ColumnProfile.Family family = mostFrequent(profiles.get(i));
             if (names.get(i) != null && hasValues(i) && family != ColumnProfile.Family.TEXT) {
                 ColumnProfile name = new ColumnProfile();
-                name.add(0, names.get(i), SourceRow.Kind.FIELD, false);
+                name.add(0, names.get(i), SourceRow.Kind.FIELD, true);
                 if (name.of(ColumnProfile.Family.TEXT).any()) {
                     return false;
                 }

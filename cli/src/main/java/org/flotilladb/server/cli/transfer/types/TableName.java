@@ -97,6 +97,13 @@ public record TableName(String schema, String name) {
         return names;
     }
 
+    public boolean isEmpty(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet first = statement.executeQuery("SELECT 1 FROM " + sql() + " FETCH FIRST ROW ONLY")) {
+            return !first.next();
+        }
+    }
+
     public long countRows(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet count = statement.executeQuery("SELECT COUNT(*) FROM " + sql())) {

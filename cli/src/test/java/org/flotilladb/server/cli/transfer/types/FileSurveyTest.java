@@ -37,7 +37,7 @@ class FileSurveyTest {
     private FileSurvey survey(String text) throws IOException {
         try (SourceFile file = SourceFile.of(
                 Files.writeString(directory.resolve("t.csv"), text).toString())) {
-            return new FileSurvey(new RowFile(file, new ReadOptions()), new NotationOptions(), () -> true);
+            return new FileSurvey(new RowFile(file, new ReadOptions()), new NotationOptions(), () -> true, rows -> {});
         }
     }
 

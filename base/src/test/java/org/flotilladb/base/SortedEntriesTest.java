@@ -1,7 +1,8 @@
-package org.flotilladb.engine.internal.alter;
+package org.flotilladb.base;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -19,7 +20,7 @@ class SortedEntriesTest {
     void entriesComeInTheOrderOfTheirKeys(int count, int maxBytes) {
         long seed = Long.getLong("flotilla.seed", 1);
         Random random = new Random(seed);
-        SortedEntries entries = new SortedEntries(maxBytes);
+        SortedEntries entries = new SortedEntries(maxBytes, UncheckedIOException::new);
         List<String> added = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] key = new byte[random.nextInt(20)];
@@ -34,6 +35,8 @@ class SortedEntriesTest {
         List<String> keys = new ArrayList<>();
         List<String> found = new ArrayList<>();
         try (entries) {
+            // Another pass must not disturb this one.
+            entries.sorted().forEachRemaining(entry -> {});
             entries.sorted().forEachRemaining(entry -> {
                 keys.add(HexFormat.of().formatHex(entry.getKey()));
                 found.add(text(entry.getKey(), entry.getValue()));
