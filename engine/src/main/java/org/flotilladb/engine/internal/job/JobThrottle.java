@@ -19,6 +19,7 @@ final class JobThrottle {
     private static final long BUSY_SLICE_NS = 100_000_000L;
     private static final long IDLE_SLICE_NS = 2_000_000_000L;
     private static final long MIN_PAUSE_NS = 50_000_000L;
+    private static final long MAX_AFTERMATH_NS = 500_000_000L;
 
     /** After a slow step, the job still continues soon. */
     private static final long MAX_PAUSE_NS = 5_000_000_000L;
@@ -110,12 +111,22 @@ final class JobThrottle {
             return;
         }
         ClusterActivity inWork = before.since(atSliceStart);
-        ClusterActivity ofOthers = inWork.since(new ClusterActivity(commits, steps * readsPerStep));
+        ClusterActivity own = new ClusterActivity(commits, steps * readsPerStep);
+        ClusterActivity ofOthers = inWork.since(own);
         long ampleReadsPerStep = Math.max(USUAL_READS_PER_STEP, 2 * inWork.otherReads() / Math.max(1, steps));
         if (loadCredit == 0 && !reaches(ofOthers, MIN_SLOWED_LOAD_PER_SECOND, workNs)) {
             readsPerStep = Math.min(readsPerStep, ampleReadsPerStep);
             beginSlice(before, IDLE_SLICE_NS);
             return;
+        }
+        long stepNs = workNs / Math.max(1, steps);
+        if (stepNs > MIN_PAUSE_NS) {
+            // Other threads prepare the next step, and the followers store the last one. A pause would measure that as
+            // no loss.
+            sleepNs.accept(Math.min(stepNs, MAX_AFTERMATH_NS));
+            before = activity.get();
+            workNs = nanoTime.getAsLong() - sliceStartNs;
+            ofOthers = before.since(atSliceStart).since(own);
         }
         long wantedNs = loadCredit > 0 ? (long) (workNs * pausePerWork()) : 0;
         sleepNs.accept(Math.max(MIN_PAUSE_NS, Math.min(MAX_PAUSE_NS, wantedNs)));

@@ -56,6 +56,30 @@ class JobThrottleTest {
     }
 
     @Test
+    void workThatOutlastsALongStepCountsAsWork() {
+        long stepNs = 200_000_000L;
+        long[] aftermathNs = {0};
+        JobThrottle throttle = new JobThrottle(
+                () -> nowNs,
+                pauseNs -> {
+                    long slowNs = Math.min(pauseNs, aftermathNs[0]);
+                    aftermathNs[0] -= slowNs;
+                    pass(slowNs, 600, 0);
+                    pass(pauseNs - slowNs, 2000, 0);
+                },
+                () -> new ClusterActivity((long) statements, 0));
+        for (int steps = 0; nowNs < 60_000_000_000L; steps++) {
+            if (throttle.isPauseDue()) {
+                throttle.pause(steps, 0);
+                steps = 0;
+            }
+            pass(stepNs, 600, 0);
+            aftermathNs[0] = stepNs / 2;
+        }
+        assertEquals(1 - JobThrottle.ALLOWED_LOSS, statements / (2000 * nowNs / 1e9), 0.04);
+    }
+
+    @Test
     void loadOfReadsAtTimestampsIsProtectedToo() {
         runBeside(0, 5000, 0.6);
         assertEquals(JobThrottle.ALLOWED_LOSS, 0.6 * workedNs / nowNs, 0.02);
