@@ -1,10 +1,8 @@
 package org.flotilladb.region.store;
 
 import static org.flotilladb.proto.Family.FAMILY_LOCK;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -64,9 +62,13 @@ class RegionSurveyTest {
         for (int round = 0; round < 50; round++) {
             int from = random.nextInt(4000);
             int rows = 2000 + random.nextInt(3000);
-            byte[] key = SplitKeyEstimate.find(data, region(from, from + rows), 2000.0 / rows);
-            int piece = Integer.parseInt(new String(key, StandardCharsets.UTF_8).substring(1)) - from;
-            assertTrue(piece > 300 && piece < 1700, piece + " of " + rows + " rows from " + from);
+            int start = from;
+            for (ByteString key : SplitKeyEstimate.find(data, region(from, from + rows), 1000.0 / rows)) {
+                int end = Integer.parseInt(key.toStringUtf8().substring(1));
+                assertTrue(end - start > 150 && end - start < 850, start + " to " + end);
+                start = end;
+            }
+            assertTrue(from + rows - start < 1300, "the rest begins at " + start);
         }
     }
 
@@ -75,9 +77,11 @@ class RegionSurveyTest {
         write(0, 600, 1);
         write(30_000, 31_000, 1);
         write(70_000, 70_001, 2000);
-        assertArrayEquals(key(30_000), SplitKeyEstimate.find(data, region(0, 70_000), 1000.0 / 1600));
-        assertNull(SplitKeyEstimate.find(data, region(70_000, 99_999), 0.5));
-        assertNull(SplitKeyEstimate.find(data, region(80_000, 99_999), 0.5));
+        assertEquals(
+                ByteString.copyFrom(key(30_000)),
+                SplitKeyEstimate.find(data, region(0, 70_000), 1000.0 / 1600).getFirst());
+        assertEquals(List.of(), SplitKeyEstimate.find(data, region(70_000, 99_999), 0.5));
+        assertEquals(List.of(), SplitKeyEstimate.find(data, region(80_000, 99_999), 0.5));
     }
 
     @Test

@@ -87,7 +87,7 @@ public final class PlacementEngine {
                 new MergeCheck(cluster, operators, gathering, sizes));
         home = new HomeChoice(cluster, operators);
         leaders = new LeaderGathering(cluster, operators, moves, home);
-        regionBalance = new RegionBalance(cluster, operators, moves, leaders);
+        regionBalance = new RegionBalance(cluster, operators, moves, leaders, sizes);
         loadBalance = new LoadBalance(cluster, operators);
         steering = new AdminOperators(cluster, operators, moves, gathering, ids);
         members = new MembersCheck(cluster, home);

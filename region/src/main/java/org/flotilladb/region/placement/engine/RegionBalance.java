@@ -31,11 +31,17 @@ public final class RegionBalance {
     private final OperatorController operators;
     private final PeerMovePlanner moves;
     private final LeaderGathering gathering;
+    private final RegionSizes sizes;
     /** The last Region of each Store that was examined. */
     private final TreeMap<Long, Long> cursors = new TreeMap<>();
 
     public RegionBalance(
-            ClusterView cluster, OperatorController operators, PeerMovePlanner moves, LeaderGathering gathering) {
+            ClusterView cluster,
+            OperatorController operators,
+            PeerMovePlanner moves,
+            LeaderGathering gathering,
+            RegionSizes sizes) {
+        this.sizes = sizes;
         this.cluster = cluster;
         this.operators = operators;
         this.moves = moves;
@@ -64,13 +70,18 @@ public final class RegionBalance {
         for (StoreView store : sources) {
             sum += count(store);
         }
-        double threshold = sources.isEmpty() ? 0 : TOLERANCE * sum / sources.size();
+        double mean = sources.isEmpty() ? 0 : sum / sources.size();
+        double threshold = TOLERANCE * mean;
         sources.sort(Comparator.comparing(cluster::isFull)
                 .thenComparingInt(this::count)
                 .reversed()
                 .thenComparingLong(StoreView::id));
         List<StoreView> targets = new ArrayList<>(sources);
-        targets.removeIf(store -> !cluster.acceptsPeers(store) || !moves.mayReceive(store, false));
+        targets.removeIf(store -> !cluster.acceptsPeers(store));
+        if (targets.removeIf(store -> !moves.mayReceive(store, false))) {
+            // While the emptier Stores are busy, a fuller one would get peers only to pass them on.
+            targets.removeIf(store -> count(store) >= mean);
+        }
         targets.sort(Comparator.comparingInt(this::count).thenComparingLong(StoreView::id));
         for (StoreView source : sources) {
             for (StoreView target : targets) {
@@ -140,6 +151,7 @@ public final class RegionBalance {
         if (!operators.freeForBalance(region.id())
                 || region.peerOn(target.id()) != null
                 || gathering.keeps(region, source)
+                || (sizes.awaitsSpreading(region) && !cluster.isFull(source))
                 || !cluster.isSettled(region)
                 || !moves.maySend(region, false)) {
             return false;

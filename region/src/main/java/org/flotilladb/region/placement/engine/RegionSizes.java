@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.region.placement.engine.view.ClusterView;
 import org.flotilladb.region.placement.engine.view.PlacementPolicy;
+import org.flotilladb.region.placement.engine.view.RegionView;
 import org.flotilladb.region.placement.engine.view.StoreView;
 
 /**
@@ -16,6 +17,8 @@ public final class RegionSizes {
      * its learners, and the Store that it replaces has announced its end.
      */
     private static final int PATIENCE = 3;
+
+    private static final int OVERSIZE = 4;
 
     private final ClusterView cluster;
     private long lastWithoutRoomNs;
@@ -71,6 +74,13 @@ public final class RegionSizes {
     private long splitBytes(boolean spreads) {
         PlacementPolicy policy = cluster.policy();
         return spreads ? Math.min(policy.spreadRegionBytes(), policy.maxRegionBytes()) : policy.maxRegionBytes();
+    }
+
+    /** Whether the Region is far above the size at which its leader will split it once a further Store can take a part. */
+    boolean awaitsSpreading(RegionView region) {
+        StoreView leader = cluster.byId().get(region.leaderStoreId());
+        long ownBytes = leader == null ? 0 : leader.last().getSplitBytes();
+        return region.report().getSizeBytes() / OVERSIZE > (ownBytes == 0 ? splitBytes(true) : ownBytes);
     }
 
     /** Whether no split has spread anything for a while, so that also busy Regions are merged. */

@@ -3,6 +3,7 @@ package org.flotilladb.region.store.maintenance;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -36,6 +37,9 @@ public final class SplitChecker {
     private static final long PAUSE_NS = 1_000_000L;
 
     private static final int MAX_PAUSES = 10;
+
+    /** A walk through more takes over five seconds. */
+    private static final long MAX_COUNTED_BYTES = 192L << 20;
     /** The minimum percentage of recent requests on each side of a split key for a busy Region. */
     private static final int BALANCED_PERCENT = 25;
 
@@ -178,15 +182,15 @@ public final class SplitChecker {
 
     private void search(Job job, Size size) {
         read(job, () -> {
-            byte[] key = job.maxBytes > limits.handyBytes()
+            List<ByteString> keys = size.bytes() > MAX_COUNTED_BYTES
                     ? SplitKeyEstimate.find(work.data, job.region, (double) job.maxBytes / size.bytes())
-                    : null;
-            if (key == null) {
+                    : List.of();
+            if (keys.isEmpty()) {
                 walk(job, new SplitKeyFinder(work.data, job.region, job.maxBytes));
             } else {
-                List<Size> halves = List.of(size.part(2), size.part(2));
-                work.loop.accept(() ->
-                        ended(job, () -> propose(job, List.of(ByteString.copyFrom(key)), halves, false)));
+                // The leaders of the pieces estimate them again.
+                List<Size> pieces = Collections.nCopies(keys.size(), size.part(keys.size() + 1));
+                work.loop.accept(() -> ended(job, () -> propose(job, keys, pieces, false)));
             }
         });
     }

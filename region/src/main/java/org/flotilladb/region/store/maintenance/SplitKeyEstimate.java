@@ -1,6 +1,9 @@
 package org.flotilladb.region.store.maintenance;
 
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
@@ -10,7 +13,7 @@ import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a split key by the sizes that the data store estimates, with a few hundred seeks. To count the rows of a Region of some GB takes
+ * Finds split keys by the sizes that the data store estimates, with about a hundred seeks for each. To count the rows of a Region of some GB takes
  * longer than a load needs to write them. It chooses like {@link SplitKeyFinder}. Stateless.
  */
 public final class SplitKeyEstimate {
@@ -20,36 +23,47 @@ public final class SplitKeyEstimate {
     private SplitKeyEstimate() {}
 
     /**
-     * Returns the end of the first piece, or null if the versions show none: the Region may have one large key, or only locks.
+     * Returns the ends of the first pieces. The versions may show none: the Region may have one large key, or only locks.
      *
      * @param limitShare the limit of a Region, as a share of the size of this one
      */
-    public static byte @Nullable [] find(KvStore data, Region region, double limitShare) {
+    public static List<ByteString> find(KvStore data, Region region, double limitShare) {
         byte[] lower = RegionData.lower(region);
         byte[] upper = RegionData.upper(region);
         double limitBytes = limitShare * data.approximateSizeBytes(lower, upper);
+        List<ByteString> borders = new ArrayList<>();
         try (KvCursor versions = data.cursor(Family.WRITE, lower, upper)) {
-            if (!versions.seek(lower)) {
-                return null;
+            byte[] highest = versions.seekBefore(null) ? versions.key() : lower;
+            byte[] start = versions.seek(lower) ? versions.key() : null;
+            while (start != null
+                    && borders.size() < SplitKeyFinder.MAX_BORDERS
+                    && data.approximateSizeBytes(start, upper) > limitBytes) {
+                start = nextStart(limitBytes, data, versions, start, highest);
+                if (start != null) {
+                    borders.add(ByteString.copyFrom(MvccKeys.userKey(start)));
+                }
             }
-            byte[] lowest = versions.key();
-            byte[] highest = versions.seekBefore(null) ? versions.key() : lowest;
-            byte[] first = keyAfter(limitBytes / 4, data, versions, lowest, highest);
-            byte[] middle = keyAfter(limitBytes / 2, data, versions, lowest, highest);
-            byte[] last = keyAfter(limitBytes * 3 / 4, data, versions, lowest, highest);
-            if (Arrays.compareUnsigned(first, middle) > 0
-                    || Arrays.compareUnsigned(middle, last) > 0
-                    || MvccKeys.sameKey(first, MvccKeys.prefixLength(first), last)) {
-                return null;
-            }
-            // No two adjacent keys between the first and the last one differ before this byte.
-            int differs = Arrays.mismatch(first, last);
-            byte[] border = Arrays.copyOf(middle, differs + 1);
-            if (border[differs] == first[differs]) {
-                border[differs]++;
-            }
-            return versions.seek(border) ? MvccKeys.userKey(versions.key()) : null;
         }
+        return borders;
+    }
+
+    private static byte @Nullable [] nextStart(
+            double limitBytes, KvStore data, KvCursor versions, byte[] lowest, byte[] highest) {
+        byte[] first = keyAfter(limitBytes / 4, data, versions, lowest, highest);
+        byte[] last = keyAfter(limitBytes * 3 / 4, data, versions, lowest, highest);
+        byte[] middle = keyAfter(limitBytes / 2, data, versions, lowest, highest);
+        if (Arrays.compareUnsigned(first, middle) > 0
+                || Arrays.compareUnsigned(middle, last) > 0
+                || MvccKeys.sameKey(first, MvccKeys.prefixLength(first), last)) {
+            return null;
+        }
+        // No two adjacent keys between the first and the last one differ before this byte.
+        int differs = Arrays.mismatch(first, last);
+        byte[] border = Arrays.copyOf(middle, differs + 1);
+        if (border[differs] == first[differs]) {
+            border[differs]++;
+        }
+        return versions.seek(border) ? versions.key() : null;
     }
 
     /** Bisects the keys. No stored key is the prefix of another. */

@@ -27,7 +27,7 @@ public final class SplitKeyFinder {
 
     private static final int STEP_BYTES = 256 << 10;
     /** The maximum number of split keys of one walk. Another walk finds those after them. */
-    private static final int MAX_BORDERS = 16;
+    static final int MAX_BORDERS = 16;
 
     private static final int SAMPLED_ROWS = 64;
 

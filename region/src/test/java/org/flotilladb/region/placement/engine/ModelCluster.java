@@ -87,6 +87,7 @@ final class ModelCluster {
         long reportedMs = Long.MIN_VALUE / 2;
         boolean changed = true;
         long load;
+        long sizeBytes = 1 << 20;
         List<ByteString> splitKeys = List.of();
         final TreeMap<Long, Long> inStepAtMs = new TreeMap<>();
         RegionRequest pending;
@@ -287,7 +288,7 @@ final class ModelCluster {
                 .setRegion(region.region)
                 .setLeaderStoreId(region.leaderStore)
                 .setTerm(region.term)
-                .setSizeBytes(1 << 20)
+                .setSizeBytes(region.sizeBytes)
                 .setReadsPerSecond(region.load)
                 .addAllSplitKeys(region.splitKeys);
         for (Peer peer : region.region.getPeersList()) {

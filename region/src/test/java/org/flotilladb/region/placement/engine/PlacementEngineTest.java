@@ -129,6 +129,44 @@ class PlacementEngineTest {
     }
 
     @Test
+    void newStoreGetsNoRegionThatIsAboutToBeSplit() {
+        ModelCluster cluster = fourStoresWithNineRegions();
+        cluster.regions.values().forEach(region -> region.sizeBytes = 2L << 30);
+        cluster.run(5000);
+        cluster.stores.put(5L, cluster.new ModelStore(5, ""));
+        cluster.tellStores();
+        cluster.run(60_000);
+        assertEquals(0, cluster.count(5, false));
+
+        cluster.regions.values().forEach(region -> region.sizeBytes = 48 << 20);
+        cluster.run(60_000);
+        assertTrue(cluster.count(5, false) > 0);
+    }
+
+    @Test
+    void storeWithItsShareGetsNoPeersWhileANewOneIsBusy() {
+        ModelCluster cluster = new ModelCluster(1, 3, 0, FailPoints.OFF);
+        for (int first = 91; first > 0; first -= 10) {
+            cluster.regions.get(1L).splitKeys = LongStream.range(first, first + 10)
+                    .mapToObj(ModelCluster::key)
+                    .toList();
+            cluster.run(10_000);
+        }
+        cluster.stores.put(4L, cluster.new ModelStore(4, ""));
+        cluster.tellStores();
+        for (int step = 0; step < 10_000 && cluster.count(4, false) < 60; step++) {
+            cluster.step();
+        }
+        assertEquals(101, cluster.regions.size());
+        cluster.stores.put(5L, cluster.new ModelStore(5, ""));
+        cluster.tellStores();
+        for (int step = 0; step < 400; step++) {
+            cluster.step();
+            assertTrue(cluster.count(4, false) < 68, cluster.count(4, false) + " peers");
+        }
+    }
+
+    @Test
     void newLeaderAcceptsARestartBeforeTheFirstHeartbeats() {
         ModelCluster cluster = fourStoresWithNineRegions();
         cluster.engine.lead(2, cluster.nowNs());
