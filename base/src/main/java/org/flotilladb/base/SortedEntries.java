@@ -4,7 +4,6 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -81,12 +80,14 @@ public final class SortedEntries implements AutoCloseable {
         });
     }
 
+    /** An interrupt stays set for the caller's next check. A part takes about a second. */
     private EntryBuffer awaitSpill() {
         try {
             return Waits.result(spill);
         } catch (InterruptedException e) {
+            EntryBuffer free = awaitSpill();
             Thread.currentThread().interrupt();
-            throw failure.apply(new InterruptedIOException("The thread was interrupted."));
+            return free;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof Error error) {
                 throw error;

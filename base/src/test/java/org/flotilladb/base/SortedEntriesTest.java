@@ -1,12 +1,14 @@
 package org.flotilladb.base;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -45,6 +47,20 @@ class SortedEntriesTest {
 
         assertEquals(keys.stream().sorted().toList(), keys, "seed " + seed);
         assertEquals(added.stream().sorted().toList(), found.stream().sorted().toList(), "seed " + seed);
+    }
+
+    @Test
+    void interruptLosesNoEntryAndStaysSet() {
+        try (SortedEntries entries = new SortedEntries(1, UncheckedIOException::new)) {
+            Thread.currentThread().interrupt();
+            for (byte key = 9; key >= 0; key--) {
+                entries.add(new byte[] {key}, new byte[0]);
+            }
+            List<Byte> keys = new ArrayList<>();
+            entries.sorted().forEachRemaining(entry -> keys.add(entry.getKey()[0]));
+            assertTrue(Thread.interrupted());
+            assertEquals("[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]", keys.toString());
+        }
     }
 
     private static String text(byte[] key, byte[] value) {
