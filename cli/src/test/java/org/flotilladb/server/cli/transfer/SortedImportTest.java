@@ -161,6 +161,19 @@ class SortedImportTest extends TransferFixture {
     }
 
     @Test
+    void fileInAnotherOrderNeedsNoRightToRead() throws Exception {
+        sortSmallFiles();
+        execute("CREATE TABLE t (id INT PRIMARY KEY); CREATE USER ann PASSWORD 'a'; GRANT INSERT ON t TO ann");
+        url += ";USER=ann;PASSWORD=a";
+        succeeds(
+                "import",
+                file(
+                        "t.csv",
+                        IntStream.range(0, 20).mapToObj(i -> -i + "\n").collect(Collectors.joining("", "id\n", ""))));
+        assertEquals(List.of("20"), rows("SELECT COUNT(*) FROM t"));
+    }
+
+    @Test
     void fileInAnotherOrderIsSortedAndContinuesAfterACorrection() throws Exception {
         int count = 60_000;
         execute("CREATE TABLE t (id INT PRIMARY KEY, n INT, note VARCHAR)");

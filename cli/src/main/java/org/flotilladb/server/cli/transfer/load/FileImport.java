@@ -131,7 +131,7 @@ public final class FileImport implements AutoCloseable {
 
     private boolean beginsWith(ImportCheckpoint checkpoint) throws IOException, SQLException {
         try (bar) {
-            return checkpoint.readRows() > 0 && order.continues(checkpoint);
+            return checkpoint.readRows() > 0 && order.beginsWith(checkpoint);
         }
     }
 
@@ -166,15 +166,12 @@ public final class FileImport implements AutoCloseable {
 
     private void load(ImportJob job, ImportPlan plan, List<TableColumn> columns, RowLoader.Errors errors)
             throws IOException, SQLException {
-        if (job.committed().readRows() == 0) {
-            try (bar) {
-                order.begin();
-            }
+        try (bar) {
+            order.choose(job.committed());
         }
-        boolean fits = job.committed().readRows() == 0 || beginsWith(job.committed());
         RowLoader.Passes passes = () -> new ConvertedRows(order.open(), plan, columns);
         try (ConvertedRows reader = passes.open()) {
-            if (!fits || !reader.skipTo(job.committed())) {
+            if (!reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }
             job.start();

@@ -43,47 +43,58 @@ final class ImportOrder implements AutoCloseable {
         this.progress = progress;
     }
 
-    /** Chooses the order for an import that begins at its first row. */
-    void begin() throws IOException, SQLException {
+    /** Chooses the order for the rows after a checkpoint, which the caller still compares with the file. */
+    void choose(ImportCheckpoint checkpoint) throws IOException, SQLException {
+        isSorted = false;
+        if (checkpoint.readRows() > 0) {
+            isSorted = unorderedKey() >= 0 && !beginsInFileOrder(checkpoint) && sorts();
+            return;
+        }
         try {
             // Rows between existing ones are no runs, and may be duplicates.
-            isSorted = survey.rows() >= ShortcutProbe.rows(MIN_SORTED_ROWS) && table.isEmpty(connection) && sorts();
+            isSorted = survey.rows() >= ShortcutProbe.rows(MIN_SORTED_ROWS)
+                    && unorderedKey() >= 0
+                    && table.isEmpty(connection)
+                    && sorts();
+        } catch (SQLException e) {
+            // The user may lack the right to read the table. The first INSERT meets each other cause again.
         } catch (UncheckedIOException e) {
             System.err.println("flotilla: the import takes longer, because " + e.getMessage());
-            isSorted = false;
         }
     }
 
-    /** Chooses the order in which the file begins with the rows of a checkpoint. Returns false if there is none. */
-    boolean continues(ImportCheckpoint checkpoint) throws IOException, SQLException {
-        isSorted = false;
+    /** Whether the file begins with the rows of a checkpoint, in either order. */
+    boolean beginsWith(ImportCheckpoint checkpoint) throws IOException, SQLException {
+        return beginsInFileOrder(checkpoint)
+                || (!plan.createsTable() && sorts() && new RowFingerprint().skipTo(sortedPass(), checkpoint));
+    }
+
+    private boolean beginsInFileOrder(ImportCheckpoint checkpoint) throws IOException {
         try (RowPass in = survey.file().inspect()) {
-            if (new RowFingerprint().skipTo(in, checkpoint)) {
-                return true;
-            }
+            return new RowFingerprint().skipTo(in, checkpoint);
         }
-        isSorted = !plan.createsTable() && sorts() && new RowFingerprint().skipTo(sortedPass(), checkpoint);
-        return isSorted;
     }
 
     private boolean sorts() throws IOException, SQLException {
         if (!hasTriedToSort) {
             hasTriedToSort = true;
-            int field = keyField();
-            sorted = field >= 0 && survey.hasDescent(field) ? sortedBy(field) : null;
+            int field = unorderedKey();
+            sorted = field >= 0 ? sortedBy(field) : null;
         }
         return sorted != null;
     }
 
-    /** Returns -1 unless the table takes runs, and a field has the numbers of its rows. The order then has no effect on the result. */
-    private int keyField() throws SQLException {
+    /** Returns -1 unless the table takes runs, and a field has their numbers out of order. That order has no effect on the result. */
+    private int unorderedKey() throws SQLException {
         if (plan.columns().stream().anyMatch(TableColumn::isComputed)) {
             return -1;
         }
         JobInserts.Encoder encoder = connection.unwrap(JobInserts.class).encoder(table.insert(plan.columns()));
-        return encoder == null || encoder.keyParameter() < 0
-                ? -1
-                : plan.mappings().get(encoder.keyParameter()).field();
+        if (encoder == null || encoder.keyParameter() < 0) {
+            return -1;
+        }
+        int field = plan.mappings().get(encoder.keyParameter()).field();
+        return survey.hasDescent(field) ? field : -1;
     }
 
     private @Nullable SortedFile sortedBy(int field) throws IOException {
