@@ -28,11 +28,12 @@ public final class LocalCall {
                 }
             });
         } catch (RuntimeException e) {
-            LOG.error("Node {} failed to process a request", address, e);
             if (!hasEnded.getAndSet(true)) {
                 onFailure.accept(
                         new Failure(Failure.Kind.LOST, "node " + address + " failed to process the request: " + e));
             }
+            // Last, because the logger may lack memory.
+            LOG.error("Node {} failed to process a request", address, e);
         }
     }
 }

@@ -208,9 +208,10 @@ final class EmbeddedDatabase {
             // All Stores open again.
             parts.fail(error);
         }
-        if (error != null && failure() != null) {
-            transport.end();
-        } else if (failure() == null && parts.error() == null) {
+        StorageException tooFew = failure();
+        if (tooFew != null) {
+            transport.end(tooFew.getMessage());
+        } else if (parts.error() == null) {
             LOG.warn("{}", warning());
         }
     }

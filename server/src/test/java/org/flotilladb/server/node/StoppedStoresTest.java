@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -75,16 +76,11 @@ class StoppedStoresTest {
                     value(session, "SELECT STATUS_VALUE FROM FLOTILLA_STATUS() WHERE NAME = 'stopped'"));
 
             disks.get(leader(keySpace)).fault = fault;
-            // The outcome of this commit is unknown, and its error takes some time.
-            Thread write = new Thread(() -> assertThrows(SQLException.class, () -> execute(session, "DELETE FROM T")));
-            write.setDaemon(true);
-            write.start();
-            KeySpaceException refused = assertThrows(KeySpaceException.class, () -> {
-                while (true) {
-                    keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 0))
-                            .rollback();
-                }
-            });
+            String failed = assertThrows(SQLException.class, () -> execute(session, "DELETE FROM T")).getMessage();
+            assertTrue(failed.contains("which is no majority"), failed);
+            KeySpaceException refused = assertThrows(
+                    KeySpaceException.class,
+                    () -> keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 0)));
             assertTrue(
                     refused.getMessage().contains("Stores 1 is running, which is no majority. "), refused.getMessage());
             assertTrue(refused.getMessage().contains(fault.getMessage()), refused.getMessage());
@@ -109,6 +105,22 @@ class StoppedStoresTest {
             assertThrows(SQLException.class, () -> execute(session, "ALTER TABLE T ADD N INT"));
             TransactionMode mode = new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 0);
             assertThrows(KeySpaceException.class, () -> keySpace.begin(mode));
+        }
+    }
+
+    @Test
+    void openTransactionLearnsThatItsOnlyStoreHasStopped() throws SQLException {
+        try (KeySpace keySpace = open(1)) {
+            SqlSession session = SqlDatabases.open(keySpace, "main", Map.of()).connect("SA", new char[0], Map.of());
+            execute(session, "CREATE TABLE T(ID INT PRIMARY KEY)");
+            var open = keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 0));
+            disks.get("memory:1").fault = new IllegalStateException("An unexpected exception.");
+            assertThrows(SQLException.class, () -> execute(session, "ALTER TABLE T ADD N INT"));
+
+            KeySpaceException failed = assertThrows(KeySpaceException.class, () -> open.get(new byte[] {'t'}));
+
+            // After any other kind, jobs and statements would try again.
+            assertEquals(FailureKind.CLOSED, failed.kind());
         }
     }
 

@@ -231,9 +231,11 @@ class ErrorsInThreadsTest {
             }
         }
         for (String kind : essential) {
-            assertTrue(
-                    faults.hit().stream().anyMatch(each -> each.endsWith(" " + kind)),
-                    () -> kind + " is not among " + faults.hit());
+            if (!wasHit(kind)) {
+                hitUnderLoad(kind);
+                awaitRecovery(backups);
+            }
+            assertTrue(wasHit(kind), () -> kind + " is not among " + faults.hit());
         }
         System.out.println(faults.hit());
         for (HostingShop shop : shops) {
@@ -252,6 +254,24 @@ class ErrorsInThreadsTest {
             }
         }
         assertTrue(Mishaps.restarts() > 0);
+    }
+
+    private boolean wasHit(String kind) {
+        return faults.hit().stream().anyMatch(each -> each.endsWith(" " + kind));
+    }
+
+    /** Small commits need a thread for their syncs only if they overlap, so a round may pass without it. A large one always does. */
+    private void hitUnderLoad(String kind) throws SQLException {
+        shops.get(0).run("CREATE TABLE IF NOT EXISTS filler (id INT PRIMARY KEY)");
+        faults.arm(FaultPoint.TASK, kind, 1);
+        for (long beganNs = System.nanoTime(); faults.isArmed() && System.nanoTime() - beganNs < PATIENCE.toNanos(); ) {
+            try {
+                shops.get(0).run("INSERT INTO filler SELECT x FROM SYSTEM_RANGE(1, 1000); DELETE FROM filler");
+            } catch (SQLException e) {
+                // The Error has stopped the database.
+            }
+        }
+        faults.disarm();
     }
 
     private void awaitRecovery(Path backups) {

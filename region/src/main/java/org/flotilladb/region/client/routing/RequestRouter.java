@@ -168,7 +168,8 @@ public final class RequestRouter {
                     .setEpoch(region.getEpoch())
                     .setPeerId(target.getId());
             request.setContext(context);
-            if (onlyStore != null) {
+            // Only the transport knows whether the Store has stopped for good.
+            if (onlyStore != null && backoff == null) {
                 LocalCall.<RegionResponse>run(
                         address,
                         answer -> onlyStore.execute(request.build(), answer),

@@ -19,7 +19,8 @@ public final class LocalTransport implements MessageTransport {
 
     private final ConcurrentHashMap<String, MessageHandler> nodes = new ConcurrentHashMap<>();
     private final MessageTransport remote;
-    private volatile boolean isEnded;
+    /** Null while requests are delivered. */
+    private volatile String whyEnded;
 
     /** @param remote the transport for other addresses, or null */
     public LocalTransport(MessageTransport remote) {
@@ -35,8 +36,8 @@ public final class LocalTransport implements MessageTransport {
     }
 
     /** Fails all further requests at once. Their senders would otherwise repeat them until their timeouts. */
-    public void end() {
-        isEnded = true;
+    public void end(String reason) {
+        whyEnded = reason;
     }
 
     @Override
@@ -56,8 +57,8 @@ public final class LocalTransport implements MessageTransport {
     @Override
     public void request(String address, Envelope request, long timeoutMs, ResponseHandler handler) {
         MessageHandler node = nodes.get(address);
-        if (isEnded) {
-            handler.onFailure(new Failure(Failure.Kind.CLOSED, "the database has stopped after an Error"));
+        if (whyEnded != null) {
+            handler.onFailure(new Failure(Failure.Kind.CLOSED, whyEnded));
         } else if (node != null) {
             LocalCall.<Envelope>run(
                     address,
