@@ -207,7 +207,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         watch = new RegionMaintenance(
                 settings, clock, regions, work, safePoints, counters, cluster, cluster::executeInstructions);
         setBacks = new SetBackDetector(resources, cluster, this::groupRecords, life);
-        space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
+        space = new SpaceReclaimer(resources, settings.compactions(scheduler), loop::submit, safePoints, regions);
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
         DirectRequests direct = new DirectRequests(settings, reader, forOthers, byKey, placement, cluster, loop);

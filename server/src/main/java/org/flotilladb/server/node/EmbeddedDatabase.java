@@ -60,6 +60,7 @@ final class EmbeddedDatabase {
     private final SystemClock clock = new SystemClock();
     private final ThreadScheduler scheduler;
     private final ThreadScheduler background;
+    private final ThreadScheduler compactions;
     private final ThreadScheduler runWriters;
     private final ThreadScheduler syncs;
     private final LocalTransport transport = new LocalTransport(null);
@@ -99,6 +100,7 @@ final class EmbeddedDatabase {
         this.addresses = addresses;
         this.scheduler = new ThreadScheduler(name, 1);
         this.background = new ThreadScheduler(name + "-background", 1);
+        this.compactions = new ThreadScheduler(name + "-compaction", 1);
         this.runWriters = new ThreadScheduler(name + "-runs", addresses.size());
         this.syncs = new ThreadScheduler(name + "-sync", CommitSettings.SYNC_THREADS * addresses.size());
     }
@@ -152,7 +154,10 @@ final class EmbeddedDatabase {
             empty.put(address, new Lost("has an empty directory", cause));
         }
         Store store = new Store(
-                settings.withBackground(background).withRunWriters(runWriters).withCommits(commits()),
+                settings.withBackground(background)
+                        .withCompactions(compactions)
+                        .withRunWriters(runWriters)
+                        .withCommits(commits()),
                 clock,
                 scheduler,
                 SeededRandom.fromSystem(),
@@ -219,7 +224,7 @@ final class EmbeddedDatabase {
     /** @throws StorageException if a Store belongs to another database, or if the Stores are no majority */
     KeySpace start() {
         checkNotEmptied();
-        for (ThreadScheduler each : List.of(scheduler, background, runWriters, syncs)) {
+        for (ThreadScheduler each : List.of(scheduler, background, compactions, runWriters, syncs)) {
             each.onError(this::taskFailed);
         }
         stores.values().forEach(Store::start);
@@ -397,6 +402,7 @@ final class EmbeddedDatabase {
     private void stopStores() {
         stores.values().forEach(Store::closeAndWait);
         background.close();
+        compactions.close();
         runWriters.close();
         syncs.close();
     }

@@ -37,6 +37,7 @@ final class NodeStorage {
     private final NodeLimits limits;
     private final NodeParts parts;
     private final ThreadScheduler background;
+    private final ThreadScheduler compactions;
     private final ThreadScheduler runWriters;
     private final ThreadScheduler syncs;
 
@@ -54,6 +55,7 @@ final class NodeStorage {
         disk = new DiskQuota(directory, limits.diskBytes());
         scheduler = parts.scheduler("flotilla-store", 1);
         background = parts.scheduler("flotilla-background", 1);
+        compactions = parts.scheduler("flotilla-compaction", 1);
         runWriters = parts.scheduler("flotilla-runs", limits.networkThreads());
         syncs = parts.scheduler("flotilla-sync", CommitSettings.SYNC_THREADS);
         scans = parts.scheduler("flotilla-scan", limits.networkThreads());
@@ -71,6 +73,7 @@ final class NodeStorage {
                                         syncs, Runtime.getRuntime().availableProcessors())
                                 .withPeerThread(threads::readsPeers))
                         .withBackground(background)
+                        .withCompactions(compactions)
                         .withRunWriters(runWriters)
                         .withProcessorPercent(parts.keep(new ProcessorMonitor(background))::percent)
                         .withRowPrograms(RowPrograms::of)

@@ -78,14 +78,13 @@ public final class RegionBalance {
                 .thenComparingLong(StoreView::id));
         List<StoreView> targets = new ArrayList<>(sources);
         targets.removeIf(store -> !cluster.acceptsPeers(store));
-        if (targets.removeIf(store -> !moves.mayReceive(store, false))) {
-            // While the emptier Stores are busy, a fuller one would get peers only to pass them on.
-            targets.removeIf(store -> count(store) >= mean);
-        }
+        boolean areSomeBusy = targets.removeIf(store -> !moves.mayReceive(store, false));
         targets.sort(Comparator.comparingInt(this::count).thenComparingLong(StoreView::id));
         for (StoreView source : sources) {
             for (StoreView target : targets) {
-                if (source == target || !worth(source, target, threshold)) {
+                // While the emptier Stores are busy, a fuller one would get peers only to pass them on.
+                boolean waits = areSomeBusy && count(target) >= mean && !cluster.isFull(source);
+                if (source == target || waits || !worth(source, target, threshold)) {
                     break;
                 }
                 if (move(source, target)) {

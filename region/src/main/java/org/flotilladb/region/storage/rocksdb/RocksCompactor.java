@@ -23,7 +23,7 @@ import org.rocksdb.RocksDBException;
  * flushes the write buffers when the writes have paused, which frees their memory and the write-ahead log.
  */
 final class RocksCompactor implements DataCompactor {
-    /** The size of a file, and of one step: the calling thread also has other work. */
+    /** The size of a file, and of one step. A step takes far more if a file with few rows spans many others. */
     private static final long PART_BYTES = 64L << 20;
 
     /** Free space that a compaction leaves to the logs. */

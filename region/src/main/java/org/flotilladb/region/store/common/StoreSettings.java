@@ -46,6 +46,7 @@ public final class StoreSettings implements Cloneable {
     private FailPoints failPoints = FailPoints.OFF;
     private Scheduler background;
     private Scheduler runWriters;
+    private Scheduler compactions;
     private CommitSettings commits = CommitSettings.IN_LOOP;
     private RowProgram.Loader rowPrograms;
 
@@ -91,6 +92,15 @@ public final class StoreSettings implements Cloneable {
 
     public Scheduler runWriters(Scheduler otherwise) {
         return runWriters == null ? background(otherwise) : runWriters;
+    }
+
+    /** The same with a thread that waits for compactions. One step can take minutes, and Raft snapshots would time out behind it. */
+    public StoreSettings withCompactions(Scheduler other) {
+        return with(copy -> copy.compactions = other);
+    }
+
+    public Scheduler compactions(Scheduler otherwise) {
+        return compactions == null ? background(otherwise) : compactions;
     }
 
     /** The same for a Store that runs the programs of scans. */

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Returns the disk space of removed rows and of truncated log entries to the operating system. The loop starts one pass
- * at a time. Each step of it is a background task of its own, so that other tasks run in between.
+ * at a time. Each step of it is a task of its own, so that the Stores of a process take turns.
  */
 public final class SpaceReclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);

@@ -188,8 +188,9 @@ public final class SplitChecker {
             if (keys.isEmpty()) {
                 walk(job, new SplitKeyFinder(work.data, job.region, job.maxBytes));
             } else {
-                // The leaders of the pieces estimate them again.
-                List<Size> pieces = Collections.nCopies(keys.size(), size.part(keys.size() + 1));
+                // The rest may be far larger than these pieces, and must not be moved as if it were one of them.
+                int halves = Math.clamp(2 * size.bytes() / job.maxBytes, keys.size() + 1, Integer.MAX_VALUE);
+                List<Size> pieces = Collections.nCopies(keys.size(), size.part(halves));
                 work.loop.accept(() -> ended(job, () -> propose(job, keys, pieces, false)));
             }
         });

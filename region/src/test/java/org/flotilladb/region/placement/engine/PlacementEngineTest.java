@@ -143,8 +143,9 @@ class PlacementEngineTest {
         assertTrue(cluster.count(5, false) > 0);
     }
 
-    @Test
-    void storeWithItsShareGetsNoPeersWhileANewOneIsBusy() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void storeWithItsShareGetsOnlyThePeersOfAFullOneWhileANewOneIsBusy(boolean isOneFull) {
         ModelCluster cluster = new ModelCluster(1, 3, 0, FailPoints.OFF);
         for (int first = 91; first > 0; first -= 10) {
             cluster.regions.get(1L).splitKeys = LongStream.range(first, first + 10)
@@ -160,10 +161,15 @@ class PlacementEngineTest {
         assertEquals(101, cluster.regions.size());
         cluster.stores.put(5L, cluster.new ModelStore(5, ""));
         cluster.tellStores();
+        if (isOneFull) {
+            cluster.stores.get(1L).availableBytes = ModelCluster.RESERVE_BYTES;
+        }
+        int most = 0;
         for (int step = 0; step < 400; step++) {
             cluster.step();
-            assertTrue(cluster.count(4, false) < 68, cluster.count(4, false) + " peers");
+            most = Math.max(most, cluster.count(4, false));
         }
+        assertEquals(isOneFull, most >= 68, most + " peers");
     }
 
     @Test
