@@ -36,22 +36,23 @@ public interface JobInserts {
 
     /** Turns parameters into stored rows without the session. Safe for many threads. */
     interface Encoder {
-        /** Returns null if the row needs an INSERT, for example to find its error. */
+        /** Returns null if the row needs an INSERT, for example to find its error, or for its index entries. */
         EncodedRow encode(Object[] row);
 
-        /** The parameter that gives each row its number, or -1 if the table has no primary key of one integer. */
-        int keyParameter();
+        /** Returns null unless rows in the order of one parameter have ascending keys and entries, and only its values can be duplicates. */
+        SortKey sortKey();
 
         /** Whether one row may follow the other in a run. */
-        default boolean ascend(EncodedRow row, EncodedRow next) {
-            return keyParameter() < 0 || row.number() < next.number();
-        }
+        boolean ascend(EncodedRow row, EncodedRow next);
     }
+
+    /** @param isUuid false for an integer */
+    record SortKey(int parameter, boolean isUuid) {}
 
     @SuppressWarnings("ArrayRecordComponent")
     record EncodedRow(long number, byte[] value) {}
 
-    /** Returns null if each row needs an INSERT: the table has further indexes, checks or triggers, or the session is at a node. */
+    /** Returns null if each row needs an INSERT: the table has checks or triggers, or the session is at a node. */
     default Encoder encoder(Insert insert) throws SQLException {
         return null;
     }

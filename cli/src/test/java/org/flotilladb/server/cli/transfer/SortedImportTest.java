@@ -14,9 +14,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
@@ -63,6 +65,7 @@ class SortedImportTest extends TransferFixture {
 
     private final long seed = Long.getLong("flotilla.seed", 1);
     private final Random random = new Random(seed);
+    private String order = "_ROWID_";
 
     @AfterEach
     void restoreDefaults() throws SQLException {
@@ -103,8 +106,13 @@ class SortedImportTest extends TransferFixture {
                 : run("import", file, "--restart");
         List<String> outcome = new ArrayList<>(List.of(result.code() + " " + result.err()));
         outcome.add(Files.exists(errors) ? Files.readString(errors) : "");
-        outcome.addAll(rows("SELECT * FROM t ORDER BY _ROWID_"));
+        outcome.addAll(rows("SELECT * FROM t ORDER BY " + order));
+        assertIndexesAreRight();
         return outcome;
+    }
+
+    private void assertIndexesAreRight() throws SQLException {
+        assertContains(String.join("\n", rows("SELECT * FROM FLOTILLA_CHECK()")), "no differences");
     }
 
     @Test
@@ -116,7 +124,13 @@ class SortedImportTest extends TransferFixture {
                     + ", dropped INT, a " + types.get(0).sql + anyOf(List.of("", " NOT NULL"))
                     + ", omitted " + anyOf(List.of("INT", "NUMERIC(3, 1) DEFAULT 7 NOT NULL", "INT DEFAULT 3 + 4"))
                     + ", b " + types.get(1).sql + ");"
-                    + anyOf(List.of("", "ALTER TABLE t DROP COLUMN dropped;"));
+                    + anyOf(List.of("", "ALTER TABLE t DROP COLUMN dropped;"))
+                    + anyOf(List.of(
+                            "",
+                            "",
+                            "CREATE INDEX ON t (omitted);",
+                            "CREATE UNIQUE INDEX ON t (id, omitted);",
+                            "CREATE INDEX ON t (id DESC, omitted);"));
             boolean hasFaults = random.nextInt(3) == 0;
             StringBuilder csv = new StringBuilder("id,a,b\n");
             for (int id = -2; id < 9; id++) {
@@ -144,6 +158,53 @@ class SortedImportTest extends TransferFixture {
                     .collect(Collectors.joining("", "a,id\n", ""));
             assertBothWaysAgree("CREATE TABLE t (id BIGINT PRIMARY KEY, a " + type.sql + ")", csv, true);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ffffffff-0000-0000-0000-000000000000",
+                "FFFFFFFF-0000-0000-8000-00000000000A",
+                "00000001-0000-0000-0000-000000000001",
+                "00000001000000000000000000000001",
+                "1-0-0-0-1",
+                ""
+            })
+    void uuidsInAnotherOrderGetTheRowsAndErrorsOfInsert(String odd) throws Exception {
+        sortSmallFiles();
+        order = "id";
+        String csv = Stream.concat(
+                        Stream.generate(() -> new UUID(random.nextLong(), random.nextLong()))
+                                .limit(20),
+                        Stream.of(new UUID(1L << 32, 1)))
+                .map(id -> id + ",1\n")
+                .collect(Collectors.joining("", "id,n\n" + odd + ",0\n", ""));
+        assertBothWaysAgree("CREATE TABLE t (id UUID PRIMARY KEY, n INT)", csv, true);
+    }
+
+    @Test
+    void fileIsSortedByItsUuids() throws Exception {
+        sortSmallFiles();
+        execute("CREATE TABLE t (id UUID PRIMARY KEY)");
+        String csv = Stream.generate(() -> new UUID(random.nextLong(), random.nextLong()) + "\n")
+                .limit(6000)
+                .collect(Collectors.joining("", "id\n", ""));
+
+        succeeds("import", file("t.csv", csv));
+
+        assertEquals(rows("SELECT id FROM t ORDER BY id"), rows("SELECT id FROM t ORDER BY _ROWID_"));
+        assertEquals(List.of("6000"), rows("SELECT COUNT(*) FROM t"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE TABLE t (id INT DEFAULT 1 PRIMARY KEY, n INT)",
+                "CREATE TABLE t (id INT DEFAULT 1 UNIQUE, n INT)"
+            })
+    void constantKeyIsADuplicate(String setUp) throws Exception {
+        assertBothWaysAgree(setUp, "n\n1\n2\n", true);
+        assertEquals(List.of("1|1"), rows("SELECT * FROM t"));
     }
 
     @ParameterizedTest

@@ -6,10 +6,12 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.internal.h2.H2Statements;
+import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowLimits;
 import org.h2.api.JavaObjectSerializer;
@@ -73,21 +75,26 @@ final class InsertEncoder implements JobInserts.Encoder {
 
     private final KeySpaceTable table;
     private final int mainColumn;
+
+    /** The entries must commit with their rows, and one phase takes only one run. */
+    private final boolean hasEntries;
+
     private final Target[] targets;
     private final Settings settings;
 
     private InsertEncoder(KeySpaceTable table, Target[] targets, SessionLocal session) {
         this.table = table;
         this.mainColumn = table.rowIndex().mainColumn();
+        this.hasEntries = !table.entryIndexes().isEmpty();
         this.targets = targets;
         this.settings = new Settings(session.getMode(), session.currentTimeZone(), session.zeroBasedEnums());
     }
 
-    /** Returns null unless the statement only stores its parameters, as one key for each row. */
+    /** Returns null unless the statement only stores its parameters, as a row with its index entries. */
     static InsertEncoder of(Prepared statement, SessionLocal session) {
         if (!(statement instanceof Insert insert)
                 || !(insert.getTable() instanceof KeySpaceTable table)
-                || !table.takesRuns()
+                || !table.insertsPlainly()
                 || H2Statements.valueRows(insert).size() != 1
                 || H2Statements.ignoresDuplicates(insert)
                 || H2Statements.duplicateKeyUpdates(insert) != null) {
@@ -141,12 +148,16 @@ final class InsertEncoder implements JobInserts.Encoder {
         return other != null
                 && Arrays.equals(targets, other.targets)
                 && mainColumn == other.mainColumn
+                && hasEntries == other.hasEntries
                 && table.layout().parameters(0).equals(other.table.layout().parameters(0))
                 && settings.equals(other.settings);
     }
 
     @Override
     public JobInserts.EncodedRow encode(Object[] row) {
+        if (hasEntries) {
+            return null;
+        }
         Value[] values = new Value[targets.length];
         try {
             for (int i = 0; i < values.length; i++) {
@@ -177,8 +188,26 @@ final class InsertEncoder implements JobInserts.Encoder {
     }
 
     @Override
-    public int keyParameter() {
-        return isNumbered() ? targets[mainColumn].parameter : -1;
+    public JobInserts.SortKey sortKey() {
+        List<EntryIndex> indexes = table.entryIndexes();
+        int column = indexes.isEmpty() ? mainColumn : -1;
+        if (!isNumbered() && indexes.size() == 1 && isOnOneUuid(indexes.getFirst())) {
+            column = indexes.getFirst().getColumns()[0].getColumnId();
+        }
+        return column < 0 || targets[column].parameter < 0
+                ? null
+                : new JobInserts.SortKey(targets[column].parameter, !isNumbered());
+    }
+
+    private static boolean isOnOneUuid(EntryIndex index) {
+        return index.getIndexType().isPrimaryKey()
+                && index.getColumns().length == 1
+                && index.getColumns()[0].getType().getValueType() == Value.UUID;
+    }
+
+    @Override
+    public boolean ascend(JobInserts.EncodedRow row, JobInserts.EncodedRow next) {
+        return !isNumbered() || row.number() < next.number();
     }
 
     private boolean isNumbered() {

@@ -245,17 +245,16 @@ public class KeySpaceTable extends TableBase
         state(session).countRows(statistics, 1, 1);
     }
 
-    /** Whether a new row is one key and nothing else: no entry, no check, no trigger and no change log. */
-    public boolean takesRuns() {
+    /** Returns whether an insert only stores its row and the index entries. */
+    public boolean insertsPlainly() {
         return physicalId != 0
                 && writer.job() == 0
                 && !hasInsertTrigger()
-                && indexes.stream().allMatch(index -> index == rows || index instanceof DelegateIndex)
                 && StreamSupport.stream(getConstraints().spliterator(), false)
                         .allMatch(each -> each.getTable() != this || each instanceof ConstraintUnique);
     }
 
-    /** Inserts rows into a table that {@link #takesRuns}. See {@link org.flotilladb.engine.keyspace.KeyTransaction#insertRun}. */
+    /** Inserts rows into a table that {@link #insertsPlainly}, and has no index entries. See {@link org.flotilladb.engine.keyspace.KeyTransaction#insertRun}. */
     public void insertRun(SessionLocal session, List<JobInserts.EncodedRow> encoded) {
         session.getUser().checkTableRight(this, Right.INSERT);
         lock(session, WRITE_LOCK);

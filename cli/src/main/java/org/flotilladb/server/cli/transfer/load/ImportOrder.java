@@ -47,13 +47,13 @@ final class ImportOrder implements AutoCloseable {
     void choose(ImportCheckpoint checkpoint) throws IOException, SQLException {
         isSorted = false;
         if (checkpoint.readRows() > 0) {
-            isSorted = unorderedKey() >= 0 && !beginsInFileOrder(checkpoint) && sorts();
+            isSorted = unorderedKey() != null && !beginsInFileOrder(checkpoint) && sorts();
             return;
         }
         try {
             // Rows between existing ones are no runs, and may be duplicates.
             isSorted = survey.rows() >= ShortcutProbe.rows(MIN_SORTED_ROWS)
-                    && unorderedKey() >= 0
+                    && unorderedKey() != null
                     && table.isEmpty(connection)
                     && sorts();
         } catch (SQLException e) {
@@ -78,30 +78,31 @@ final class ImportOrder implements AutoCloseable {
     private boolean sorts() throws IOException, SQLException {
         if (!hasTriedToSort) {
             hasTriedToSort = true;
-            int field = unorderedKey();
-            sorted = field >= 0 ? sortedBy(field) : null;
+            SortedFile.Key key = unorderedKey();
+            sorted = key == null ? null : sortedBy(key);
         }
         return sorted != null;
     }
 
-    /** Returns -1 unless the table takes runs, and a field has their numbers out of order. That order has no effect on the result. */
-    private int unorderedKey() throws SQLException {
+    /** Returns null unless the table takes runs, and a field has its primary key out of order. That order has no effect on the result. */
+    private SortedFile.@Nullable Key unorderedKey() throws SQLException {
         if (plan.columns().stream().anyMatch(TableColumn::isComputed)) {
-            return -1;
+            return null;
         }
         JobInserts.Encoder encoder = connection.unwrap(JobInserts.class).encoder(table.insert(plan.columns()));
-        if (encoder == null || encoder.keyParameter() < 0) {
-            return -1;
+        JobInserts.SortKey key = encoder == null ? null : encoder.sortKey();
+        if (key == null) {
+            return null;
         }
-        int field = plan.mappings().get(encoder.keyParameter()).field();
-        return survey.hasDescent(field) ? field : -1;
+        int field = plan.mappings().get(key.parameter()).field();
+        return survey.hasDescent(field) ? new SortedFile.Key(field, key.isUuid()) : null;
     }
 
-    private @Nullable SortedFile sortedBy(int field) throws IOException {
+    private @Nullable SortedFile sortedBy(SortedFile.Key key) throws IOException {
         SortedFile rows = new SortedFile();
         boolean isComplete = false;
         try (RowPass in = survey.file().inspect()) {
-            isComplete = rows.sorts(in, field, progress);
+            isComplete = rows.sorts(in, key, progress);
             return isComplete ? rows : null;
         } finally {
             if (!isComplete) {

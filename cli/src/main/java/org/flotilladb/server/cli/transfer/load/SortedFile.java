@@ -7,31 +7,34 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 import org.flotilladb.base.SortedEntries;
 import org.flotilladb.server.cli.transfer.format.RowPass;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a file in the order of an integer column, in a temporary file. See "Imports" in docs/internals/jobs.md. */
+/** The rows of a file in the order of a column of integers or UUIDs, in a temporary file. See "Imports" in docs/internals/jobs.md. */
 final class SortedFile implements AutoCloseable {
     private static final int ROWS_PER_REPORT = 4096;
     private static final int NULL = -1;
     private static final SourceRow.Kind[] KINDS = SourceRow.Kind.values();
 
+    record Key(int field, boolean isUuid) {}
+
     private final SortedEntries entries = new SortedEntries(e -> new UncheckedIOException(
             "the rows cannot be sorted in " + System.getProperty("java.io.tmpdir") + ": " + e.getMessage(), e));
 
     /**
-     * Reads all rows. Returns false if one of them is unfit, because its correction might change the order: it has no integer of its own
+     * Reads all rows. Returns false if one of them is unfit, because its correction might change the order: it has no plain value of its own
      * as its key, or is malformed. A value that is too long for the heap has the same result.
      *
      * @param progress receives the number of rows so far
      */
-    boolean sorts(RowPass in, int field, LongConsumer progress) throws IOException {
+    boolean sorts(RowPass in, Key by, LongConsumer progress) throws IOException {
         long count = 0;
         for (SourceRow row = in.next(); row != null; row = in.next()) {
-            byte[] key = keyOf(row.value(field));
+            byte[] key = by.isUuid ? uuidOf(row.value(by.field)) : integerOf(row.value(by.field));
             byte[] value = row.problem() == null && row.longValues().isEmpty() ? encoded(row) : null;
             if (key == null || value == null) {
                 return false;
@@ -52,7 +55,22 @@ final class SortedFile implements AutoCloseable {
         return true;
     }
 
-    private static byte @Nullable [] keyOf(@Nullable String text) {
+    private static byte @Nullable [] uuidOf(@Nullable String text) {
+        try {
+            UUID uuid = UUID.fromString(String.valueOf(text));
+            // Java also accepts short groups, which H2 reads in another way.
+            return !uuid.toString().equalsIgnoreCase(text)
+                    ? null
+                    : ByteBuffer.allocate(2 * Long.BYTES)
+                            .putLong(uuid.getMostSignificantBits())
+                            .putLong(uuid.getLeastSignificantBits())
+                            .array();
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static byte @Nullable [] integerOf(@Nullable String text) {
         try {
             return ByteBuffer.allocate(Long.BYTES)
                     .putLong(Long.parseLong(text) ^ Long.MIN_VALUE)

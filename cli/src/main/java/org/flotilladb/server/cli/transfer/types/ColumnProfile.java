@@ -17,6 +17,8 @@ import org.flotilladb.server.cli.transfer.format.SourceRow;
 
 /** What all values of one column of a file have in common. Its memory does not depend on the number of rows. */
 final class ColumnProfile {
+    private static final int UUID_LENGTH = 36;
+
     /** The kinds of values that can share a type. */
     enum Family {
         NUMBER,
@@ -67,10 +69,11 @@ final class ColumnProfile {
     /** The formulas without a result. */
     final ValueTally uncalculated = new ValueTally();
 
-    /** Whether a small integer follows a larger one. */
+    /** Whether a small integer, or a text as long as a UUID, follows a larger one. */
     boolean hasDescent;
 
     private long lastInteger = Long.MIN_VALUE;
+    private String lastUuid = "";
 
     boolean hasCommaInNumber;
     boolean exceedsLong;
@@ -102,6 +105,10 @@ final class ColumnProfile {
             uncalculated.add(line, value);
         } else if (!value.isEmpty()) {
             of(classify(line, value, kind, choosesType)).add(line, value);
+        }
+        if (!hasDescent && value.length() == UUID_LENGTH) {
+            hasDescent = value.compareToIgnoreCase(lastUuid) < 0;
+            lastUuid = value;
         }
     }
 

@@ -163,7 +163,7 @@ public final class FileSurvey {
                 || profiles.get(column).uncalculated.any();
     }
 
-    /** Whether the integers of a column are out of order. */
+    /** Whether the integers or UUIDs of a column are out of order. */
     public boolean hasDescent(int column) {
         return profiles.get(column).hasDescent;
     }
