@@ -11,6 +11,9 @@ public final class KeyRun {
     /** The limit of {@link #sizeBytes}. Shared bytes take no room in the array, but each replica has to write them. */
     public static final int MAX_BYTES = 16 << 20;
 
+    /** In two phases, the lock of each key has the primary key of its transaction. Up to this size, that adds little. */
+    public static final int MAX_PRIMARY_BYTES = 256;
+
     /** What a Store adds to a key and its value, mostly two timestamps. */
     private static final int OVERHEAD_BYTES = 20;
 

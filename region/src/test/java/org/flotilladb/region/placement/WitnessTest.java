@@ -14,6 +14,7 @@ import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.CheckVerdict;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.region.client.ConsistencyCheckClient;
+import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
@@ -54,6 +55,21 @@ class WitnessTest {
 
         cluster.assertRows(IntStream.range(0, 300));
         cluster.write(300, 310);
+        assertFalse(witness.hasRows());
+    }
+
+    @Test
+    void witnessPassesTheFilesOfRunsOn() {
+        start(1);
+        second.crash();
+        Transaction load = cluster.client.begin(false);
+        IntStream.range(10, 5000).mapToObj(RoleCluster::key).forEach(key -> load.insert(key, key));
+        cluster.done(load.commit());
+        first.crash();
+        second.start();
+
+        cluster.assertRows(IntStream.range(0, 5000));
+        assertTrue(cluster.faults.toString().contains("run ingested"), cluster.faults::toString);
         assertFalse(witness.hasRows());
     }
 

@@ -2,6 +2,7 @@ package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.flotilladb.proto.ChangePeersRequest;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
@@ -25,6 +27,7 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.group.GroupSettings;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -81,9 +84,14 @@ class MajorityRecoveryTest {
     }
 
     private void start(int node) {
+        start(node, FailPoints.OFF);
+    }
+
+    private void start(int node, FailPoints failPoints) {
         SimNode process = new SimNode(time, 0, 1, 0);
         Store store = new Store(
-                StoreSettings.of(node + 1, ADDRESSES, GroupSettings.DEFAULT, false),
+                StoreSettings.of(node + 1, ADDRESSES, GroupSettings.DEFAULT, false)
+                        .withFailPoints(failPoints),
                 process,
                 process,
                 new SeededRandom(node),
@@ -158,6 +166,30 @@ class MajorityRecoveryTest {
             processes.forEach(SimNode::crash);
             transport.unregister(ADDRESSES.get(node));
         }
+    }
+
+    @Test
+    void survivorAppliesTheFilesInItsLog() {
+        data.replaceAll(inMemory -> new SimKvStore(() -> inMemory, new FaultCounts()));
+        start(0);
+        start(1);
+        assertAllRowsExist();
+        start(2, FailPoints.of("applying-held"::equals));
+        List<byte[]> keys =
+                IntStream.range(1000, 6000).mapToObj(MajorityRecoveryTest::key).toList();
+        Transaction load = client().begin(false);
+        keys.forEach(key -> load.insert(key, key));
+        done(load.commit());
+        write(client(), 0, 2 * ROWS);
+        assertNull(MvccCommands.newest(data.get(2), keys.getLast()));
+        processes.forEach(SimNode::crash);
+        ADDRESSES.forEach(transport::unregister);
+
+        MajorityRecovery.recover(List.of(survivor(2)), NEW_CLUSTER);
+
+        start(2);
+        assertArrayEquals(
+                keys.toArray(), done(client().begin(false).getAll(keys)).toArray());
     }
 
     @Test

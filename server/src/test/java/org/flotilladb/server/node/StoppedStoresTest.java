@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
@@ -76,7 +76,8 @@ class StoppedStoresTest {
                     value(session, "SELECT STATUS_VALUE FROM FLOTILLA_STATUS() WHERE NAME = 'stopped'"));
 
             disks.get(leader(keySpace)).fault = fault;
-            String failed = assertThrows(SQLException.class, () -> execute(session, "DELETE FROM T")).getMessage();
+            String failed = assertThrows(SQLException.class, () -> execute(session, "DELETE FROM T"))
+                    .getMessage();
             assertTrue(failed.contains("which is no majority"), failed);
             KeySpaceException refused = assertThrows(
                     KeySpaceException.class,

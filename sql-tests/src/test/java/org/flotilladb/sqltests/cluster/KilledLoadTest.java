@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An import and an index build whose runs become files, beside splits and kills of nodes and of the importing client. The simulator
+ * An import, an index build and two copies whose runs become files, beside splits and kills of nodes and of the importing client. The simulator
  * reaches the single steps; this test has RocksDB's real files.
  */
 @Tag("slow")
@@ -41,7 +42,8 @@ class KilledLoadTest {
     private static final int ROWS = 150_000;
     private static final int KILLS = 3;
     private static final BackupListener SILENT = (phase, doneKeys, totalKeys, doneBytes) -> {};
-    private static final String SUMMARY = "SELECT COUNT(*) || ' ' || COALESCE(SUM(ORA_HASH(note)), 0) FROM t";
+    private static final String SUMMARY = "SELECT COUNT(*) || ' ' || COALESCE(SUM(ORA_HASH(note)), 0)"
+            + " FROM (SELECT note FROM t UNION ALL SELECT note FROM copy)";
 
     @TempDir
     private Path folder;
@@ -60,14 +62,24 @@ class KilledLoadTest {
             admin = connection;
             repeat(admin, "CALL FLOTILLA_SET_PLACEMENT('max_region_bytes', 12000000)");
             repeat(admin, "CREATE TABLE t (id INT PRIMARY KEY, note VARCHAR)");
+            repeat(
+                    admin,
+                    "CREATE TABLE copy (id INT PRIMARY KEY, note VARCHAR, code UUID DEFAULT RANDOM_UUID() UNIQUE)");
             repeat(admin, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', 100, '2s')");
             await("SELECT STATE = 'DONE' FROM FLOTILLA_BACKUP_STATUS()");
             String before = position();
             importBesideKills();
-            assertEachRowIsAChange(before, position());
+            assertEachRowIsAChange("t", before, position());
             indexBesideKills();
+            before = position();
+            copyBesideKills();
+            assertEachRowIsAChange("copy", before, position());
+            createAsBesideAKill();
+
             assertEquals(List.of(), findings(admin));
-            for (String region : repeat(admin, "SELECT REGION_ID FROM FLOTILLA_REGIONS('T')")) {
+            String regions =
+                    "SELECT REGION_ID FROM FLOTILLA_REGIONS('T') UNION SELECT REGION_ID FROM FLOTILLA_REGIONS('COPY')";
+            for (String region : repeat(admin, regions)) {
                 await("SELECT VERDICT = 'EQUAL' FROM FLOTILLA_CHECK_REGION(" + region + ")");
             }
             assertFalse(cluster.logs().contains("uarantin"), cluster::logs);
@@ -118,6 +130,44 @@ class KilledLoadTest {
         await("SELECT COUNT(*) > 0 FROM INFORMATION_SCHEMA.INDEXES WHERE INDEX_NAME = 'BY_NOTE'");
     }
 
+    /** The commit has two phases. It loses a node in each attempt, and its client in the first one. */
+    private void copyBesideKills() throws Exception {
+        String copy = "INSERT INTO copy (id, note) SELECT id, note FROM t";
+        for (int attempt = 0; repeat(admin, "SELECT COUNT(*) FROM copy").equals(List.of("0")); attempt++) {
+            int before = dataFiles();
+            try (JavaProcess client = JavaProcess.start(
+                    folder, Main.class.getName(), List.of("shell", cluster.url("main"), "-c", copy))) {
+                while (client.isAlive() && dataFiles() < before + 2 + random.nextInt(20)) {
+                    LockSupport.parkNanos(20_000_000);
+                }
+                killNode();
+                if (attempt == 0) {
+                    client.kill();
+                }
+                client.waitFor(600_000);
+            }
+        }
+        assertEquals(List.of(String.valueOf(ROWS)), repeat(admin, "SELECT COUNT(*) FROM copy"), "seed " + SEED);
+    }
+
+    /** Each run adds one. */
+    private int dataFiles() {
+        return Objects.requireNonNull(folder.resolve("node1/data").toFile().list()).length;
+    }
+
+    private void createAsBesideAKill() throws Exception {
+        String create = "CREATE TABLE made (id INT PRIMARY KEY, note VARCHAR) AS SELECT * FROM t";
+        try (JavaProcess client =
+                JavaProcess.start(folder, Main.class.getName(), List.of("shell", cluster.url("main"), "-c", create))) {
+            await(
+                    "SELECT COUNT(*) > 0 FROM FLOTILLA.JOBS WHERE DESCRIPTION LIKE '%made%' AND (PHASE = 'copying rows' OR STATE = 'DONE')");
+            killNode();
+            client.waitFor(600_000);
+        }
+        await("SELECT COUNT(*) > 0 FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME = 'MADE'");
+        assertEquals(List.of(String.valueOf(ROWS)), repeat(admin, "SELECT COUNT(*) FROM made JOIN t USING (id, note)"));
+    }
+
     private void killNode() throws IOException, SQLException {
         int node = random.nextBoolean() ? cluster.leaderOf(admin, "T") : random.nextInt(3);
         LockSupport.parkNanos(random.nextInt(200_000_000));
@@ -125,10 +175,10 @@ class KilledLoadTest {
         cluster.start(node);
     }
 
-    private void assertEachRowIsAChange(String from, String to) throws Exception {
+    private void assertEachRowIsAChange(String table, String from, String to) throws Exception {
         BitSet heard = new BitSet();
         Changes.of(() -> DriverManager.getConnection(cluster.url("main")))
-                .tables("t")
+                .tables(table)
                 .from(from)
                 .readUntil(
                         to,

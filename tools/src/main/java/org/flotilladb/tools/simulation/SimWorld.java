@@ -474,7 +474,7 @@ final class SimWorld {
         if (random.fork("changes").nextInt(3) == 0 || failPoints.hit("changes-followed")) {
             new ChangeFollower(this, random.fork("follower")).start();
         }
-        if (failPoints.hit("each-commit-is-bulk")) {
+        if (failPoints.hit("each-commit-is-bulk") || failPoints.hit("each-commit-has-parts")) {
             new RacingLoads(this, random.fork("racing loads")).start();
         }
         new LateStatusChecks(this, random.fork("late questions")).start();

@@ -81,6 +81,9 @@ class SeededBugsTest {
                 arguments("unknown-as-failed", DRAWN),
                 arguments("secondaries-before-primary", DRAWN),
                 arguments("bulk-without-timestamp", DRAWN),
+                arguments("parts-end-other-locks", DRAWN),
+                arguments("parts-end-over-latches", DRAWN),
+                arguments("parts-locks-unknown", DRAWN),
                 arguments("run-over-versions", DRAWN),
                 arguments("run-over-locks", DRAWN),
                 arguments("run-over-latches", DRAWN),
@@ -169,6 +172,7 @@ class SeededBugsTest {
             settings = bug.startsWith("bulk-") || bug.startsWith("run-")
                     ? settings.withBug("each-commit-is-bulk")
                     : settings;
+            settings = bug.startsWith("parts-") ? settings.withBug("each-commit-has-parts") : settings;
 
             if (bug.startsWith("changes-") || bug.contains("recent")) {
                 settings = settings.withBug("changes-followed");

@@ -132,6 +132,18 @@ class SimulationTest {
         assertTrue(totals.twoPhaseCommits > 0, totals::toString);
     }
 
+    /** A switch lets a commit of three keys take the paths of a large one, with runs in both phases. */
+    @Test
+    @Tag("simulation")
+    void commitsInPartsKeepInvariants() {
+        Totals totals = new Totals();
+        long first = Long.getLong("flotilla.seed", 1);
+        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 1); seed++) {
+            totals.add(SimulationRunner.run(SimulationSettings.of(seed).withBug("each-commit-has-parts")));
+        }
+        assertTrue(totals.twoPhaseCommits > 0, totals::toString);
+    }
+
     /** The workloads write little, so a switch makes the leaders forget their recent versions. */
     @Test
     @Tag("simulation")

@@ -16,6 +16,8 @@ public final class TransactionMemory {
     /** A larger heap is of more use to the application. */
     private static final long MAX_RECENT_BYTES = 256L << 20;
 
+    private static final long MAX_RUN_BYTES = 2L << 20;
+
     private final AtomicLong reservedBytes = new AtomicLong();
     private volatile long maxTransactionBytes = DEFAULT_MAX_BYTES;
     private volatile long maxBytes = 2 * DEFAULT_MAX_BYTES;
@@ -43,6 +45,11 @@ public final class TransactionMemory {
     /** With the default limit, the locks of a transaction have a sixth of the heap. */
     boolean allowsLocks(long lockBytes) {
         return allows(lockBytes, maxTransactionBytes / 2);
+    }
+
+    /** A commit has several runs on their way, each as objects and as an array. With the default limit, one has a 192nd of the heap. */
+    long runBytes() {
+        return Math.min(MAX_RUN_BYTES, maxTransactionBytes / 64);
     }
 
     /** Many large transactions each get less than their share. */

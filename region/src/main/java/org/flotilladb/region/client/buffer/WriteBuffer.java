@@ -233,6 +233,11 @@ public final class WriteBuffer {
         return runStart;
     }
 
+    /** The size of a sorted run that a commit in two phases may make of these writes. */
+    public long runBytes() {
+        return memory.runBytes();
+    }
+
     /** Whether another attempt could lock all these keys, and keep a list of them. Also after {@link #giveBack}. */
     public boolean fitsLocks() {
         return memory.allowsLocks(size() * (3L * LOCK_OVERHEAD_BYTES / 2));

@@ -82,7 +82,7 @@ final class AsyncCommit implements Prewriter.Protocol {
         heartbeats.start();
         batcher.spanRegions(true);
         return prewriter
-                .lockAll(batcher, this)
+                .lockAll(batcher, this, null)
                 .handle((done, failure) -> {
                     heartbeats.stop();
                     if (prewriter.committedTs() > 0) {
@@ -145,7 +145,7 @@ final class AsyncCommit implements Prewriter.Protocol {
     }
 
     private void sendCommits(long commitTs) {
-        batcher.sendToEachRegion(null, keys -> {
+        batcher.sendToEachRegion(null, null, keys -> {
             CommitRequest.Builder commit = CommitRequest.newBuilder()
                     .setStartTs(startTs)
                     .setCommitTs(commitTs)
@@ -185,7 +185,7 @@ final class AsyncCommit implements Prewriter.Protocol {
     private CompletableFuture<Void> rolledBack(ClientException why) {
         resolver.noteEnd(startTs, 0);
         batcher.spanRegions(false);
-        batcher.sendToEachRegion(null, keys -> {
+        batcher.sendToEachRegion(null, null, keys -> {
             RollbackRequest.Builder rollback =
                     RollbackRequest.newBuilder().setStartTs(startTs).setAsyncCommit(true);
             keys.forEach(mutation -> rollback.addKeys(mutation.getKey()));

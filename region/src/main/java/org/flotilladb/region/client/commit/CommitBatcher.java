@@ -6,18 +6,17 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.KeyRun;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
-import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.common.ClientException;
@@ -42,19 +41,24 @@ final class CommitBatcher {
     /** More requests could wait in a Store's queue until the request timeout. */
     private static final int MAX_CONCURRENT_REQUESTS = 8;
 
-    /** A run has a limit of its own. With its whole size, the locks of a killed load would outlast the lease of its job. */
-    private static final int RUN_WEIGHT_BYTES = 1 << 20;
+    /** In a phase with runs, and also of the parts of each piece that is no run. That gives about as many requests. */
+    private static final int MAX_CONCURRENT_PIECES = 3;
 
     /** For fewer keys, the locks that a bulk commit saves are not worth a transaction without heartbeats. */
     private static final int MIN_BULK_KEYS = 256;
 
-    /** Each lock contains the primary. Up to this size, that adds little to a request's entry in the log. */
-    private static final int SHORT_PRIMARY_BYTES = 256;
+    /** With a fail point, so that the few keys of a simulation take the paths of large commits. */
+    private static final int TINY_PART_KEYS = 2;
+
+    private static final int TINY_RUN_BYTES = 300;
 
     private final RegionClient client;
     private final WriteBuffer buffer;
     /** What each key adds to the size of a part, besides itself and its value. */
     private final int lockBytes;
+
+    private final CommitParts.Limit partLimit;
+    private final long runBytes;
 
     private final List<Mutation> whole;
     /** The part of {@link #whole} about which requests are sent. */
@@ -70,11 +74,21 @@ final class CommitBatcher {
         this.client = client;
         this.buffer = buffer;
         int primaryBytes = Prewriter.choosePrimary(buffer).size();
-        this.lockBytes = primaryBytes > SHORT_PRIMARY_BYTES ? primaryBytes : 0;
-        Parts parts = new Parts(buffer.mutations(true), null, MAX_REQUEST_KEYS, MAX_REQUEST_BYTES);
+        this.lockBytes = primaryBytes > KeyRun.MAX_PRIMARY_BYTES ? primaryBytes : 0;
+        boolean isTiny = hasTinyParts(client);
+        this.partLimit = new CommitParts.Limit(isTiny ? TINY_PART_KEYS : MAX_PART_KEYS, MAX_PART_BYTES, lockBytes);
+        this.runBytes = isTiny ? TINY_RUN_BYTES : buffer.runBytes();
+        CommitParts parts = new CommitParts(
+                buffer.mutations(true),
+                null,
+                isTiny ? partLimit : new CommitParts.Limit(MAX_REQUEST_KEYS, MAX_REQUEST_BYTES, lockBytes));
         List<Mutation> first = parts.next();
         this.whole = parts.hasNext() ? null : first;
         this.selected = whole;
+    }
+
+    static boolean hasTinyParts(RegionClient client) {
+        return client.environment().failPoints().hit("each-commit-has-parts");
     }
 
     /** All mutations if they fit one request; otherwise null. */
@@ -104,19 +118,13 @@ final class CommitBatcher {
         for (int i = 0; i < whole.size() && (primary == null || leftBytes >= 0); i++) {
             Mutation key = whole.get(i);
             primary = WriteBuffer.writes(key.getKind()) ? key.getKey() : primary;
-            leftBytes -= sizeBytes(key);
+            leftBytes -= CommitParts.sizeBytes(key);
         }
-        return primary != null && primary.size() > Math.max(SHORT_PRIMARY_BYTES, lockBytes) ? null : primary;
+        return primary != null && primary.size() > Math.max(KeyRun.MAX_PRIMARY_BYTES, lockBytes) ? null : primary;
     }
 
     long wholeBytes() {
-        return whole.stream().mapToLong(CommitBatcher::sizeBytes).sum();
-    }
-
-    private static long sizeBytes(Mutation key) {
-        int valueBytes = key.getValue().size();
-        return (long) key.getKey().size()
-                + (key.getKind() == MutationKind.RUN ? Math.min(valueBytes, RUN_WEIGHT_BYTES) : valueBytes);
+        return whole.stream().mapToLong(CommitParts::sizeBytes).sum();
     }
 
     /** Lets the next requests cover all Regions that one Store leads. Only for the prewrites and commits of an async commit. */
@@ -152,8 +160,10 @@ final class CommitBatcher {
      * @param last the last key to process; null for all keys. Ignored if all keys fit one request
      * @param deadlineNs the deadline for retries, read before each attempt; null gives each part the time of one
      *     operation
+     * @param runs sends some keys in place of the request; may be null
      */
-    CompletableFuture<Void> send(boolean values, ByteString last, LongSupplier deadlineNs, Request request) {
+    CompletableFuture<Void> send(
+            boolean values, ByteString last, LongSupplier deadlineNs, Request request, TwoPhaseRuns.Phase runs) {
         if (whole != null) {
             // A few keys go to all their Regions at the same time, so that one round of syncs stores them.
             List<Mutation> keys = selected;
@@ -161,7 +171,8 @@ final class CommitBatcher {
             return toRegions(keys, few ? keys.size() : MAX_CONCURRENT_REQUESTS, spansRegions, deadlineNs, request);
         }
         return ConcurrentRequests.run(
-                () -> new PartRequests(values, last, deadlineNs, request), MAX_CONCURRENT_REQUESTS);
+                () -> new PartRequests(values, last, deadlineNs, request, runs),
+                runs == null ? MAX_CONCURRENT_REQUESTS : MAX_CONCURRENT_PIECES);
     }
 
     /** Reads each part from the buffer when its request can start. If a temporary file cannot be read, that request fails. */
@@ -170,11 +181,14 @@ final class CommitBatcher {
         private final ByteString last;
         private final LongSupplier deadlineNs;
         private final Request request;
+        private final TwoPhaseRuns.Phase runs;
 
         /** Null before the first request. A buffer that is sent in parts has a key. */
-        private Parts parts;
+        private CommitParts parts;
 
-        PartRequests(boolean values, ByteString last, LongSupplier deadlineNs, Request request) {
+        PartRequests(
+                boolean values, ByteString last, LongSupplier deadlineNs, Request request, TwoPhaseRuns.Phase runs) {
+            this.runs = runs;
             this.values = values;
             this.last = last;
             this.deadlineNs = deadlineNs;
@@ -189,14 +203,46 @@ final class CommitBatcher {
         @Override
         public Supplier<CompletableFuture<Void>> next() {
             try {
-                parts = parts != null
-                        ? parts
-                        : new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
-                List<Mutation> part = parts.next();
-                return () -> afterPart(toRegions(part, 1, false, deadlineNs, request), part.size());
+                parts = parts != null ? parts : new CommitParts(buffer.mutations(values), last, partLimit);
+                CommitParts.Piece piece =
+                        runs == null ? new CommitParts.Piece(parts.next(), false) : parts.next(runs, runBytes);
+                List<Mutation> keys = piece.keys();
+                return () -> afterPart(piece.isRun() ? asRun(keys) : inParts(keys), keys.size());
             } catch (ClientException unreadable) {
                 return () -> CompletableFuture.failedFuture(unreadable);
             }
+        }
+
+        private CompletableFuture<Void> inParts(List<Mutation> keys) {
+            List<Supplier<CompletableFuture<Void>>> requests = new ArrayList<>();
+            new CommitParts(keys.iterator(), null, partLimit)
+                    .forEachRemaining(part -> requests.add(() -> toRegions(part, 1, false, deadlineNs, request)));
+            return ConcurrentRequests.run(requests, MAX_CONCURRENT_PIECES);
+        }
+
+        private CompletableFuture<Void> asRun(List<Mutation> keys) {
+            return toRegions(keys, 1, false, deadlineNs, (target, untilNs) -> {
+                boolean isCut = target.keys.size() < keys.size();
+                return (isCut && !runs.attempts(target.keys)
+                                ? CompletableFuture.completedFuture(0)
+                                : runs.send(target.route, target.keys, untilNs))
+                        .thenCompose(taken -> taken < 0
+                                ? CompletableFuture.completedFuture(target.keys)
+                                : afterRun(target.keys, taken).thenApply(done -> List.of()));
+            });
+        }
+
+        /** The new rows of a table are often followed by an index that has entries. */
+        private CompletableFuture<Void> afterRun(List<Mutation> keys, int taken) {
+            if (taken == keys.size()) {
+                answers.incrementAndGet();
+                return CompletableFuture.completedFuture(null);
+            }
+            List<Mutation> rest = keys.subList(taken, keys.size());
+            return taken == 0
+                    ? inParts(keys)
+                    : asRun(keys.subList(0, taken))
+                            .thenCompose(done -> runs.attempts(rest) ? asRun(rest) : inParts(rest));
         }
     }
 
@@ -234,9 +280,10 @@ final class CommitBatcher {
      * the others; readers resolve its locks.
      *
      * @param last the last key to process, or null for all
+     * @param runs see {@link #send}
      */
-    void sendToEachRegion(ByteString last, RequestMaker maker) {
-        remaining = send(false, last, null, (target, untilNs) -> {
+    void sendToEachRegion(ByteString last, TwoPhaseRuns.Phase runs, RequestMaker maker) {
+        Request request = (target, untilNs) -> {
             RegionRequest.Builder made = maker.make(target.keys);
             return made == null
                     ? CompletableFuture.completedFuture(List.of())
@@ -246,7 +293,8 @@ final class CommitBatcher {
                                 answers.addAndGet(result.response() == null ? 0 : 1);
                                 return target.keysLeft(result);
                             });
-        });
+        };
+        remaining = send(false, last, null, request, runs);
     }
 
     /** Like {@link #remaining}, but also completes when no Region has answered for the time of one operation. Never fails. */
@@ -316,51 +364,5 @@ final class CommitBatcher {
         // A stale route may overlap another one.
         first.keys.sort(Comparator.comparing(Mutation::getKey, ByteString.unsignedLexicographicalComparator()));
         return new Target(first.route, first.keys, true);
-    }
-
-    /** Divides keys into parts of limited size. A part has at least one key of any size. */
-    private final class Parts implements Iterator<List<Mutation>> {
-        private final Iterator<Mutation> keys;
-        private final ByteString last;
-        private final int maxKeys;
-        private final long maxBytes;
-        /** The first key of the next part. */
-        private Mutation next;
-
-        Parts(Iterator<Mutation> keys, ByteString last, int maxKeys, long maxBytes) {
-            this.keys = keys;
-            this.last = last;
-            this.maxKeys = maxKeys;
-            this.maxBytes = maxBytes;
-            this.next = advance();
-        }
-
-        private Mutation advance() {
-            Mutation key = keys.hasNext() ? keys.next() : null;
-            return key == null || last == null || !isAbove(key.getKey(), last) ? key : null;
-        }
-
-        @Override
-        public boolean hasNext() {
-            return next != null;
-        }
-
-        @Override
-        public List<Mutation> next() {
-            if (next == null) {
-                throw new NoSuchElementException();
-            }
-            List<Mutation> part = new ArrayList<>();
-            long bytes = 0;
-            while (next != null && part.size() < maxKeys) {
-                bytes += sizeBytes(next) + lockBytes;
-                if (!part.isEmpty() && bytes > maxBytes) {
-                    break;
-                }
-                part.add(next);
-                next = advance();
-            }
-            return part;
-        }
     }
 }

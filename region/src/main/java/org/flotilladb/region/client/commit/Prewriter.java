@@ -179,14 +179,15 @@ final class Prewriter {
         return Math.max(ageMs + client.settings().lockTtlMs(isLarge), minTtlMs);
     }
 
-    /** Prewrites all keys. Completes when no request is in progress, also after a failure. */
-    CompletableFuture<Void> lockAll(CommitBatcher batcher, Protocol protocol) {
+    /** Prewrites all keys. Completes when no request is in progress, also after a failure. The runs may be null. */
+    CompletableFuture<Void> lockAll(CommitBatcher batcher, Protocol protocol, TwoPhaseRuns.Phase runs) {
         return batcher.send(
                 true,
                 null,
                 this::deadlineNs,
                 (target, untilNs) -> lock(
-                        target, protocol, new RetryBackoff(client.environment().random())));
+                        target, protocol, new RetryBackoff(client.environment().random())),
+                runs);
     }
 
     /** Sends one prewrite, and completes with the keys that must be grouped by Region again. */

@@ -60,6 +60,9 @@ public final class TransactionCommitter {
     private final CommitBatcher batcher;
     private final Prewriter prewriter;
     private final PrimaryHeartbeats heartbeats;
+
+    /** Null unless the commit has several parts. */
+    private final TwoPhaseRuns runs;
     /** The highest key for which a prewrite was sent in two phases; null for none. Guarded by this. */
     private ByteString prewrittenUpTo;
 
@@ -88,6 +91,7 @@ public final class TransactionCommitter {
         this.isBulk = bulkPrimary != null;
         this.prewriter = new Prewriter(client, resolver, transaction, bulkPrimary, lockWaitMs, givesUp);
         this.heartbeats = new PrimaryHeartbeats(client, prewriter);
+        this.runs = whole == null ? new TwoPhaseRuns(client, prewriter) : null;
         this.primary = prewriter.primary();
         this.pushBackoff = new RetryBackoff(client.environment().random());
         this.validator = new ReadSetValidator(client, resolver, readsToValidate(), startTs);
@@ -235,7 +239,7 @@ public final class TransactionCommitter {
         prewriter.outlastTransfer(batcher.wholeBytes());
         RetryBackoff backoff = new RetryBackoff(client.environment().random());
         return prewriter
-                .lockAll(batcher, this::notePrewrite)
+                .lockAll(batcher, this::notePrewrite, null)
                 // The leader of the primary does not know the reads that the other Regions have served before these
                 // locks.
                 .thenCompose(locked -> client.environment().failPoints().hit("bulk-without-timestamp")
@@ -257,7 +261,7 @@ public final class TransactionCommitter {
         batcher.select(whole);
         heartbeats.start();
         return prewriter
-                .lockAll(batcher, this::notePrewrite)
+                .lockAll(batcher, this::notePrewrite, runs == null ? null : runs.first(this::notePrewrite))
                 .handle((done, failure) -> failure)
                 .thenCompose(failure -> {
                     if (prewriter.committedTs() > 0) {
@@ -369,7 +373,7 @@ public final class TransactionCommitter {
      * requests do not reach.
      */
     private void commitSecondaries(long commitTs) {
-        batcher.sendToEachRegion(null, keys -> {
+        batcher.sendToEachRegion(null, runs == null ? null : runs.second(commitTs), keys -> {
             CommitRequest.Builder commit =
                     CommitRequest.newBuilder().setStartTs(startTs).setCommitTs(commitTs);
             for (Mutation mutation : keys) {
@@ -411,7 +415,7 @@ public final class TransactionCommitter {
         if (last == null) {
             return;
         }
-        batcher.sendToEachRegion(last, keys -> {
+        batcher.sendToEachRegion(last, null, keys -> {
             RollbackRequest.Builder rollback = RollbackRequest.newBuilder().setStartTs(startTs);
             keys.forEach(mutation -> rollback.addKeys(mutation.getKey()));
             return RegionRequest.newBuilder().setRollback(rollback);

@@ -61,6 +61,8 @@ public final class RocksKvStore implements KvStore {
     private static final int WAL_SHARE_OF_DISK = 32;
     private static final long FIRST_LEVEL_BYTES = 64L << 20;
     private static final long LOCK_FILE_BYTES = 2L << 20;
+    private static final int MAX_ENDED_RUNS = 32;
+    private static final int LOCK_FILE_SECONDS = 300;
 
     /** Of a write buffer: about 10 bits for each lock of a full one. */
     private static final double LOCK_FILTER_SHARE = 0.01;
@@ -244,9 +246,14 @@ public final class RocksKvStore implements KvStore {
         // The keys of a commit ascend, so the search in the write buffer should start at the previous key.
         // Beside deleted ranges that needs the correction of RocksDB's pull request 12558.
         options.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.0");
+        // RocksDB would write each ingested file of the last level again, only to clear its sequence number.
         if (family == Family.WRITE || family == Family.DEFAULT) {
-            // RocksDB would write each ingested file of the last level again, only to clear its sequence number.
             options.setProperty("bottommost_file_compaction_delay", String.valueOf(Integer.MAX_VALUE));
+        } else if (family == Family.LOCK) {
+            // The same compaction removes the deleted locks that a snapshot has kept.
+            options.setProperty("bottommost_file_compaction_delay", String.valueOf(LOCK_FILE_SECONDS));
+            // The files of committed runs keep their space until the deletions of their spans leave the write buffer.
+            options.setProperty("memtable_max_range_deletions", String.valueOf(MAX_ENDED_RUNS));
         }
         return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(options);
     }

@@ -122,6 +122,15 @@ public record LockRecord(
         return kind == MutationKind.SHARED_LOCK;
     }
 
+    /** The version that replaces the lock of a PUT or an INSERT. */
+    byte[] putVersion() {
+        return value == null ? WriteRecord.largePut(startTs) : WriteRecord.put(startTs, value);
+    }
+
+    LockRecord withValue(byte[] newValue) {
+        return new LockRecord(kind, primary, startTs, ttlMs, forUpdateTs, minCommitTs, newValue, secondaries, owner);
+    }
+
     LockRecord withMinCommitTs(long newMinCommitTs) {
         return new LockRecord(kind, primary, startTs, ttlMs, forUpdateTs, newMinCommitTs, value, secondaries, owner);
     }

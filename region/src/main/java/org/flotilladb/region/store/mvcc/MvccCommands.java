@@ -361,8 +361,7 @@ public final class MvccCommands {
         }
         writes.delete(Family.FAMILY_LOCK, lockKey(lock, key));
         byte[] record = switch (lock.kind()) {
-            case PUT, INSERT ->
-                lock.value() == null ? WriteRecord.largePut(startTs) : WriteRecord.put(startTs, lock.value());
+            case PUT, INSERT -> lock.putVersion();
             case DELETE -> WriteRecord.delete(startTs);
             case DROP_RANGE -> WriteRecord.drop(startTs, lock.value());
             default -> lockVersion(reader, key, startTs);

@@ -10,7 +10,7 @@ import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RunFile;
-import org.flotilladb.proto.RunFiles;
+import org.flotilladb.proto.SortedRun;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except
@@ -124,11 +124,14 @@ public final class RegionLoad {
         wroteValues(isVersion, 1, keyBytes, valueBytes);
     }
 
-    void ingested(RunFiles files) {
-        RunFile versions = files.getVersions();
-        RunFile large = files.getLargeValues();
+    void ingested(SortedRun run) {
+        RunFile versions = run.getFiles().getVersions();
+        RunFile large = run.getFiles().getLargeValues();
+        RunFile ofLocks = run.getFiles().getLocks();
         wroteValues(true, versions.getRecords(), versions.getKeyBytes(), versions.getValueBytes());
         wroteValues(false, large.getRecords(), large.getKeyBytes(), large.getValueBytes());
+        addLocks(new Size(ofLocks.getKeyBytes() + ofLocks.getValueBytes(), ofLocks.getRecords()));
+        removeLocks(run.getEndsLocks() ? versions.getRecords() : 0);
     }
 
     private void wroteValues(boolean areVersions, long count, long keyBytes, long valueBytes) {
@@ -139,16 +142,26 @@ public final class RegionLoad {
         largeValues += areVersions ? 0 : count;
     }
 
-    /** A deletion does not tell the size of its lock, so it takes the mean. */
     private void wroteLock(KeyWrite write) {
-        if (!write.getDelete()) {
-            Size lock = new Size((long) write.getKey().size() + write.getValue().size(), 1);
-            locks = locks.plus(lock);
-            size = size.plus(lock);
-        } else if (locks.keys > 0) {
-            Size lock = new Size(locks.bytes / locks.keys, 1);
-            locks = locks.minus(lock);
-            size = size.minus(lock);
+        if (write.getDelete()) {
+            removeLocks(1);
+        } else {
+            addLocks(new Size((long) write.getKey().size() + write.getValue().size(), 1));
+        }
+    }
+
+    private void addLocks(Size added) {
+        locks = locks.plus(added);
+        size = size.plus(added);
+    }
+
+    /** A deletion does not tell the size of its lock, so it takes the mean. */
+    private void removeLocks(long count) {
+        long known = Math.min(count, locks.keys);
+        if (known > 0) {
+            Size removed = new Size(locks.bytes / locks.keys * known, known);
+            locks = locks.minus(removed);
+            size = size.minus(removed);
         }
     }
 

@@ -128,15 +128,17 @@ final class RowApplier {
 
     /** First versions make nothing obsolete, so garbage collection need not count them. */
     private void write(SortedRun run, String collection, KvBatch batch) {
-        KvBatch inSpan = batch.replacing(
-                MvccKeys.prefix(run.getFirstKey().toByteArray()),
-                MvccKeys.prefix(run.getLastKey().toByteArray()));
+        byte[] first = MvccKeys.prefix(run.getFirstKey().toByteArray());
+        KvBatch inSpan = batch.replacing(first, MvccKeys.prefix(run.getLastKey().toByteArray()));
         CommandReader reader = store.failPoints().hit("run-not-recent") ? null : txn.reader();
         if (run.hasFiles()) {
             inSpan.ingest(collection);
-            load.ingested(run.getFiles());
+            if (run.getEndsLocks()) {
+                inSpan.deleteRange(Family.LOCK, first, SortedRuns.endOf(run));
+            }
+            load.ingested(run);
             if (reader != null) {
-                reader.ingested(run.getCommitTs());
+                reader.ingested(run);
             }
             return;
         }

@@ -349,6 +349,10 @@ public final class CommandExecutor {
     }
 
     private void commit(PendingCommand command, CommitRequest request) {
+        if (request.getIsRun()) {
+            RunCommit.run(txn, log, store, command);
+            return;
+        }
         long startTs = request.getStartTs();
         List<LatchedKey> keys = new ArrayList<>(request.getKeysCount());
         List<byte[]> userKeys = new ArrayList<>(request.getKeysCount());

@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.SortedRun;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
@@ -76,9 +77,14 @@ public final class CommandReader implements KvReader {
         }
     }
 
-    /** Like {@link #apply}, for all versions of an ingested run. */
-    public void ingested(long commitTs) {
-        recentVersions.omit(commitTs);
+    /** Like {@link #apply}, for all records of an ingested run. */
+    public void ingested(SortedRun run) {
+        if (run.getFiles().hasVersions()) {
+            recentVersions.omit(run.getCommitTs());
+        }
+        if ((run.getFiles().hasLocks() || run.getEndsLocks()) && !failPoints.hit("parts-locks-unknown")) {
+            locks.applyUnknown();
+        }
     }
 
     /** Sets a timestamp that was allocated after this reader was created. */

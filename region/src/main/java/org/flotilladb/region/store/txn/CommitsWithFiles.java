@@ -4,18 +4,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.flotilladb.proto.CommitResponse;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.SortedRun;
 import org.flotilladb.region.store.common.RunThreads;
 import org.flotilladb.region.store.common.StoreResources;
-import org.flotilladb.region.store.mvcc.SortedRuns;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one-phase commits that have their latches and their timestamp, and wait for the files of their run before they are proposed. See
+ * The commands of commits that have their latches, and wait for the files of their run before they are proposed. See
  * "Runs as files" in docs/internals/stores.md. Used by the loop alone.
  */
 final class CommitsWithFiles {
@@ -56,13 +57,23 @@ final class CommitsWithFiles {
                 && (run.getRows().size() >= MIN_BYTES || store.failPoints().hit("each-commit-is-bulk"));
     }
 
-    /** Takes the latches over, until the proposer has them. */
-    void add(PendingCommand command, List<LatchedKey> keys, SortedRun run, Proposer proposer) {
-        CompletableFuture<SortedRun> files = threads.start(() -> SortedRuns.withFiles(run, store.data()), () -> {
+    /**
+     * Takes the latches over, until the proposer has them.
+     *
+     * @param commitTs that of a one-phase commit, otherwise {@link KeyLatches#INVISIBLE}
+     * @param writer returns the run with its files, or null to refuse it. It runs outside the loop
+     */
+    void add(
+            PendingCommand command,
+            List<LatchedKey> keys,
+            long commitTs,
+            Supplier<SortedRun> writer,
+            Proposer proposer) {
+        CompletableFuture<SortedRun> files = threads.start(writer, () -> {
             continueWritten();
             txn.leader.executed();
         });
-        waiting.add(new Waiting(command, keys, run.getCommitTs(), files, proposer));
+        waiting.add(new Waiting(command, keys, commitTs, files, proposer));
     }
 
     boolean isEmpty() {
@@ -91,10 +102,9 @@ final class CommitsWithFiles {
             LOG.warn(
                     "Refusing a sorted run, because its file cannot be written: {}",
                     written.files.exceptionNow().toString());
-            command.respond(RegionResponse.newBuilder()
-                    .setPrewrite(PrewriteResponse.newBuilder()
-                            .addErrors(KeyError.newBuilder().setRefused("the file of the run cannot be written"))));
-            return false;
+            return refuse(command, "the file of the run cannot be written");
+        } else if (written.files.resultNow() == null) {
+            return refuse(command, "the span of the run has other locks");
         }
         boolean[] isProposed = {false};
         command.lastSteps = () -> isProposed[0] = written.proposer.propose(written.files.resultNow());
@@ -105,6 +115,18 @@ final class CommitsWithFiles {
             command.lastSteps = null;
         }
         return isProposed[0];
+    }
+
+    /** The client then sends the single keys. Returns false. */
+    static boolean refuse(PendingCommand command, String why) {
+        KeyError.Builder error = KeyError.newBuilder().setRefused(why);
+        command.respond(
+                command.request.hasCommit()
+                        ? RegionResponse.newBuilder()
+                                .setCommit(CommitResponse.newBuilder().setError(error))
+                        : RegionResponse.newBuilder()
+                                .setPrewrite(PrewriteResponse.newBuilder().addErrors(error)));
+        return false;
     }
 
     /** The caller also rejects the commands that wait for their latches. After a merge that is rolled back, this leader goes on. */

@@ -5,12 +5,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.flotilladb.base.KeyRun;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
+import org.flotilladb.proto.MutationRuns;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
@@ -193,26 +196,39 @@ final class PrewriteCommand {
 
     /** Each replica relies on the order and the lengths in the run. */
     private boolean readSentRun(Mutation run, byte[] firstKey) {
-        boolean isOnlyCommit = request.getOnePhase() && request.getCheckTs() == 0 && request.getReadsCount() == 0;
-        if (!isOnlyCommit || !run.getKey().equals(request.getPrimary())) {
-            return end(KeyError.newBuilder()
-                    .setRefused("invalid RUN: it must be the primary of a one-phase commit without reads to validate"));
-        }
         try {
             sentRunEnd = KeyRun.checkedLastKey(run.getValue().toByteArray(), firstKey);
-            return true;
         } catch (IllegalArgumentException e) {
             return end(KeyError.newBuilder().setRefused("invalid RUN: " + e.getMessage()));
         }
+        boolean fits = request.getOnePhase() ? run.getKey().equals(request.getPrimary()) : isOnlyPart(firstKey);
+        return (fits && request.getCheckTs() == 0 && request.getReadsCount() == 0)
+                || end(KeyError.newBuilder()
+                        .setRefused("invalid RUN: it must be the primary of one phase, or alone in a first phase"));
+    }
+
+    /** The primary keeps its own rules, and each lock repeats it. */
+    private boolean isOnlyPart(byte[] firstKey) {
+        byte[] primary = request.getPrimary().toByteArray();
+        return request.getMutationsCount() == 1
+                && !request.getAsyncCommit()
+                && !store.data().isInMemory()
+                && primary.length <= KeyRun.MAX_PRIMARY_BYTES
+                && (Arrays.compareUnsigned(primary, firstKey) < 0 || Arrays.compareUnsigned(sentRunEnd, primary) < 0);
     }
 
     /** Comes after the own records, because the span of a repeated request is in use, and may have been split. */
     private boolean checkSentRun() {
-        return sentRunEnd == null
-                || (remaining.size() == keys.size()
-                        && RegionData.contains(txn.region(), sentRunEnd)
-                        && RunSearch.firstUsed(txn, store, request.getPrimary().toByteArray(), sentRunEnd) == null)
-                || end(KeyError.newBuilder().setRefused("the span of the run is in use, or in several Regions"));
+        if (sentRunEnd == null) {
+            return true;
+        } else if (remaining.size() < keys.size() || !RegionData.contains(txn.region(), sentRunEnd)) {
+            return end(KeyError.newBuilder().setRefused("the run has locks already, or is in several Regions"));
+        }
+        ByteString first = request.getOnePhase()
+                ? request.getPrimary()
+                : singles.getFirst().getKey();
+        byte[] used = RunSearch.firstUsed(txn, store, first.toByteArray(), sentRunEnd);
+        return used == null || end(KeyError.newBuilder().setAlreadyExists(ByteString.copyFrom(used)));
     }
 
     /** Collects the keys outside the runs, and checks that no latch blocks them. */
@@ -374,13 +390,40 @@ final class PrewriteCommand {
             minCommitTs = Math.max(minCommitTs, txn.maxTs() + 1);
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
+        latchSpans();
         txn.latches.acquire(keys, hold);
+        if (sentRunEnd != null) {
+            lockRun(new LockRecord(
+                    MutationKind.INSERT, primary, startTs, request.getTtlMs(), 0, minCommitTs, null, null, owner()));
+            return;
+        }
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (Write write : remaining) {
             MvccCommands.prewrite(
                     write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, null, owner(), writes);
         }
         propose(writes, keys, answer.setMinCommitTs(minCommitTs));
+    }
+
+    private void lockRun(LockRecord lock) {
+        SortedRun run =
+                SortedRuns.of(allKeys.getFirst(), sentRunEnd, singles.getFirst().getValue(), startTs, 0);
+        afterFiles(KeyLatches.INVISIBLE, () -> SortedRuns.withLocks(run, lock, store.data()), withFiles -> {
+            MvccCommands.Writes writes = new MvccCommands.Writes();
+            writes.runs().add(withFiles);
+            propose(writes, keys, answer.setMinCommitTs(lock.minCommitTs()));
+        });
+    }
+
+    private void afterFiles(long commitTs, Supplier<SortedRun> writer, Consumer<SortedRun> proposal) {
+        txn.withFiles.add(command, keys, commitTs, writer, withFiles -> {
+            // The latches have kept the keys as they were. Fences and guards do not depend on latches.
+            boolean passed = (store.failPoints().hit("fence-before-files") || checkFences()) && checkGuards();
+            if (passed) {
+                proposal.accept(withFiles);
+            }
+            return passed;
+        });
     }
 
     /**
@@ -414,9 +457,7 @@ final class PrewriteCommand {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        if (!store.failPoints().hit("run-not-latched")) {
-            latchSpans();
-        }
+        latchSpans();
         txn.latches.acquire(keys, hold);
         long commitTs = commitTs(txn.maxTs());
         ReadValidation.Verdict verdict = validation.validate(request, commitTs);
@@ -442,21 +483,18 @@ final class PrewriteCommand {
         }
         for (Run run : runs) {
             List<byte[]> ofRun = allKeys.subList(run.from(), run.to());
-            ByteString rows = SortedRuns.pack(ofRun, request.getMutationsList().subList(run.from(), run.to()));
+            ByteString rows = MutationRuns.pack(request.getMutationsList().subList(run.from(), run.to()));
             writes.runs().add(SortedRuns.of(ofRun.getFirst(), ofRun.getLast(), rows, startTs, commitTs));
         }
         if (sent == null || !txn.withFiles.suits(sent)) {
             proposeCommit(writes, sent, commitTs);
             return;
         }
-        txn.withFiles.add(command, keys, sent, withFiles -> {
-            // The latches have kept the keys as they were. Fences and guards do not depend on latches.
-            boolean passed = (store.failPoints().hit("fence-before-files") || checkFences()) && checkGuards();
-            if (passed) {
-                proposeCommit(writes, withFiles, commitTs);
-            }
-            return passed;
-        });
+        SortedRun large = sent;
+        afterFiles(
+                commitTs,
+                () -> SortedRuns.withFiles(large, store.data()),
+                withFiles -> proposeCommit(writes, withFiles, commitTs));
     }
 
     /** @param sent may be null */
@@ -469,6 +507,9 @@ final class PrewriteCommand {
     }
 
     private void latchSpans() {
+        if (store.failPoints().hit("run-not-latched")) {
+            return;
+        }
         for (int i = 0; sentRunEnd != null && i < singles.size(); i++) {
             if (singles.get(i).getKind() == MutationKind.RUN) {
                 keys.set(i, LatchedKey.span(keys.get(i).key(), sentRunEnd));

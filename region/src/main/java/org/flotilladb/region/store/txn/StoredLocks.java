@@ -118,6 +118,13 @@ final class StoredLocks {
         pending.add(new Pair(key, value));
     }
 
+    /** Like {@link #apply}, for unknown changes. */
+    void applyUnknown() {
+        drop();
+        // No copy is loaded while a change is pending.
+        apply(lower, null);
+    }
+
     /** Must be called when all applied changes are visible. */
     void visible() {
         for (int i = 0; i < pending.size() && copy != null; i++) {

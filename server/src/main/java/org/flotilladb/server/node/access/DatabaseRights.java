@@ -6,6 +6,7 @@ import org.flotilladb.base.KeyRun;
 import org.flotilladb.driver.keyspace.KeyScope;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Claim;
+import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LockKeysRequest;
@@ -96,7 +97,7 @@ final class DatabaseRights implements AccessRights {
             case CHANGES -> request.getChanges().getRangesList().stream().allMatch(this::canRead);
             case READ_NEWEST -> canRead(request.getReadNewest());
             case PREWRITE -> permits(request.getPrewrite());
-            case COMMIT -> containsAll(request.getCommit().getKeysList());
+            case COMMIT -> permits(request.getCommit());
             case ROLLBACK -> containsAll(request.getRollback().getKeysList());
             case CHECK_STATUS -> contains(request.getCheckStatus().getPrimary());
             // Without keys, these requests concern one transaction, which the client identifies by its start.
@@ -160,10 +161,19 @@ final class DatabaseRights implements AccessRights {
         try {
             ByteString last = ByteString.copyFrom(KeyRun.checkedLastKey(
                     run.getValue().toByteArray(), run.getKey().toByteArray()));
-            return prefixes.stream().anyMatch(prefix -> run.getKey().startsWith(prefix) && last.startsWith(prefix));
+            return containsSpan(List.of(run.getKey(), last));
         } catch (IllegalArgumentException e) {
             return false;
         }
+    }
+
+    private boolean permits(CommitRequest request) {
+        return request.getIsRun() ? containsSpan(request.getKeysList()) : containsAll(request.getKeysList());
+    }
+
+    /** Also the keys between these. */
+    private boolean containsSpan(List<ByteString> keys) {
+        return prefixes.stream().anyMatch(prefix -> keys.stream().allMatch(key -> key.startsWith(prefix)));
     }
 
     private boolean permits(LockKeysRequest request) {

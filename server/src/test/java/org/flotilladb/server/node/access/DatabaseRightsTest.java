@@ -103,6 +103,14 @@ class DatabaseRightsTest {
         assertTrue(permits(rights, run(own, own, own.concat(FOREIGN))));
         assertFalse(permits(rights, run(own, own, ByteString.copyFrom(new byte[] {-1}))));
         assertFalse(permits(rights, run(own, ByteString.copyFrom(new byte[] {0}), own)));
+
+        RegionRequest.Builder commit = RegionRequest.newBuilder();
+        users.keyPrefixes().stream()
+                .limit(2)
+                .forEach(prefix -> commit.getCommitBuilder().addKeys(ByteString.copyFrom(prefix)));
+        assertTrue(permits(rights, commit));
+        commit.getCommitBuilder().setIsRun(true);
+        assertFalse(permits(rights, commit));
     }
 
     private static RegionRequest.Builder run(ByteString declaredKey, ByteString first, ByteString last) {

@@ -178,7 +178,11 @@ final class ReplicaModel {
         }
         for (SortedRun run : command.getRunsList()) {
             if (run.hasFiles()) {
-                set(group, writesOf(RegionEntry.newBuilder().addRuns(run).build()));
+                set(
+                        group,
+                        writesOf(RegionEntry.newBuilder()
+                                .addRuns(run.toBuilder().clearEndsLocks())
+                                .build()));
                 group.statesWithNextFiles.put(group.index - 1, group.state());
             }
         }
@@ -205,6 +209,14 @@ final class ReplicaModel {
         MvccCommands.Writes writes = new MvccCommands.Writes();
         writes.list().addAll(command.getWritesList());
         for (SortedRun run : command.getRunsList()) {
+            addFile(run.getFiles().getLocks(), Family.FAMILY_LOCK, writes);
+            byte[] ended = run.getEndsLocks()
+                    ? run.getFiles().getVersions().getContent().toByteArray()
+                    : new byte[0];
+            // A Store deletes the whole span, which must come to the same.
+            for (KeyRun.Reader versions = new KeyRun.Reader(ended); versions.next(); ) {
+                writes.delete(Family.FAMILY_LOCK, MvccKeys.prefix(MvccKeys.userKey(versions.key())));
+            }
             addFile(run.getFiles().getVersions(), Family.FAMILY_WRITE, writes);
             addFile(run.getFiles().getLargeValues(), Family.FAMILY_DEFAULT, writes);
             SortedRuns.decode(
