@@ -30,12 +30,12 @@ public enum UrlSetting {
             Scope.RESTORE,
             Type.FLAG,
             "FALSE",
-            "The database is a [staging copy](backup.md#fill-a-staging-system): it writes nothing to BACKUPS or RESTORE_FROM, and its scheduled statements are paused"),
+            "The database is a [staging copy](backup-details.md#fill-a-staging-system): it writes nothing to BACKUPS or RESTORE_FROM, and its scheduled statements are paused"),
     RESTORE_FROM(
             Scope.RESTORE,
             Type.TEXT,
             "",
-            "Like BACKUPS, but it [only restores](backup.md#restore-without-taking-backups), and sets no schedule. It may name a file"),
+            "Like BACKUPS, but it [only restores](backup-details.md#restore-without-taking-backups), and sets no schedule. It may name a file"),
     RESTORE_REQUIRED(
             Scope.RESTORE,
             Type.FLAG,
@@ -150,7 +150,7 @@ public enum UrlSetting {
             Scope.NODE,
             Type.TEXT,
             "",
-            "Further [backup locations](backup.md#allowed-locations) besides BACKUPS and RESTORE_FROM in and below which schedules may write backups, separated by commas"),
+            "Further [backup locations](backup-details.md#allowed-locations) besides BACKUPS and RESTORE_FROM in and below which schedules may write backups, separated by commas"),
     HTTP(
             Scope.NODE,
             Type.TEXT,
