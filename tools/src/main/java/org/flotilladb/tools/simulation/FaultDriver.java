@@ -143,7 +143,11 @@ final class FaultDriver {
                 SimServer server = server();
                 long pauseMs = 100 + random.nextInt(500);
                 for (int i = 3 + random.nextInt(4); i > 0; i--) {
-                    later(i * pauseMs * 5 / 2, () -> server.node().pause(pauseMs * MS));
+                    later(i * pauseMs * 5 / 2, () -> {
+                        if (server.node() != null) {
+                            server.node().pause(pauseMs * MS);
+                        }
+                    });
                 }
             }
             case SLOW_DISK -> {

@@ -168,7 +168,7 @@ public final class RequestRouter {
                     .setEpoch(region.getEpoch())
                     .setPeerId(target.getId());
             request.setContext(context);
-            // Only the transport knows whether the Store has stopped for good.
+            // A repeated request takes the transport, which fails it if the database has stopped.
             if (onlyStore != null && backoff == null) {
                 LocalCall.<RegionResponse>run(
                         address,
