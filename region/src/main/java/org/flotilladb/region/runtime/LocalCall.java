@@ -2,6 +2,7 @@ package org.flotilladb.region.runtime;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.flotilladb.base.threads.Mishaps;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +33,13 @@ public final class LocalCall {
                 onFailure.accept(
                         new Failure(Failure.Kind.LOST, "node " + address + " failed to process the request: " + e));
             }
-            // Last, because the logger may lack memory.
-            LOG.error("Node {} failed to process a request", address, e);
+            try {
+                LOG.error("Node {} failed to process a request", address, e);
+            } catch (OutOfMemoryError noRoom) {
+                // The caller is often the callback of a future, which would swallow this and never complete its
+                // request.
+                Mishaps.note(noRoom);
+            }
         }
     }
 }
