@@ -53,6 +53,7 @@
     <test.mode>same_thread</test.mode>
     <!-- For the nodes in the JVM of a test. Tests with a tag may have nodes in other processes, and run without it. -->
     <test.fastTimers>true</test.fastTimers>
+    <test.warmUp>OFF</test.warmUp>
 
     <h2.version>2.6.260</h2.version>
     <rocksdb.version>11.14.0</rocksdb.version>
@@ -296,6 +297,8 @@
             <flotilla.fastTimers>${test.fastTimers}</flotilla.fastTimers>
             <user.timezone>UTC</user.timezone>
           </systemPropertyVariables>
+          <!-- It also reaches the processes that tests start, each of which would warm up for some seconds. -->
+          <environmentVariables><FLOTILLA_WARM_UP>${test.warmUp}</FLOTILLA_WARM_UP></environmentVariables>
         </configuration>
       </plugin>
       <plugin>

@@ -391,6 +391,15 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         return Boolean.parseBoolean(getSetting("WITNESS"));
     }
 
+    /** Sets whether the node of a {@code node:} URL warms up before it is ready: {@code BACKGROUND}, {@code WAIT} or {@code OFF}. */
+    public void setWarmUp(String mode) {
+        setSetting("WARM_UP", mode);
+    }
+
+    public String getWarmUp() {
+        return getSetting("WARM_UP");
+    }
+
     /**
      * Sets any setting of a URL, for example {@code setSetting("MODE", "PostgreSQL")}. A connection fails if the URL has another value.
      *

@@ -71,7 +71,7 @@ public enum UrlSetting {
             Scope.REMOTE,
             Type.TEXT,
             "",
-            "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users without `ADMIN` in a cluster with certificates",
+            "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users without `ADMIN` in a cluster with certificates, and for other accounts on loopback",
             "CLIENT",
             "NODE"),
     ADDRESS_MAP(
@@ -168,6 +168,14 @@ public enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "The node votes, but stores no rows. Two nodes with rows and a witness survive the loss of any one of the three"),
+    WARM_UP(
+            Scope.NODE,
+            Type.TEXT,
+            "BACKGROUND",
+            "A node with `PEERS`, `JOIN` or `DISCOVER` [warms up](deployment.md#the-warm-up) before it is ready. With `WAIT` any node does, and its first connection waits for that",
+            "BACKGROUND",
+            "WAIT",
+            "OFF"),
     LABEL(
             Scope.NODE,
             Type.TEXT,

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -23,6 +24,14 @@ public final class ApplicationBenchmark {
     /** Compares the instances with each other, in place of the other figures. */
     private static final boolean EACH_INSTANCE = Boolean.getBoolean("shop.eachInstance");
 
+    /** Restarts the instances under load, in place of the other figures. */
+    private static final boolean RESTARTS = Boolean.getBoolean("shop.restarts");
+
+    /** Of all instances together. */
+    private static final int REQUESTS_PER_SECOND = 300;
+
+    private final List<String> options;
+    private final List<String> urls;
     private final List<Process> instances = new ArrayList<>();
 
     /** The latencies of all instances in microseconds. */
@@ -30,16 +39,28 @@ public final class ApplicationBenchmark {
         long count() {
             return reads.getTotalCount() + writes.getTotalCount();
         }
+
+        Histogram all() {
+            Histogram all = reads.copy();
+            all.add(writes);
+            return all;
+        }
     }
 
-    private ApplicationBenchmark() {}
+    private ApplicationBenchmark(List<String> options, List<String> urls) {
+        this.options = options;
+        this.urls = urls;
+    }
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        ApplicationBenchmark benchmark = new ApplicationBenchmark();
+        ApplicationBenchmark benchmark = new ApplicationBenchmark(
+                List.of(arguments[1].strip().split(" +")), List.of(arguments).subList(2, arguments.length));
         try {
-            benchmark.start(
-                    List.of(arguments[1].strip().split(" +")),
-                    List.of(arguments).subList(2, arguments.length));
+            benchmark.start();
+            if (RESTARTS) {
+                benchmark.measureRestarts(Integer.parseInt(arguments[0]));
+                return;
+            }
             if (EACH_INSTANCE) {
                 benchmark.measureEachInstance(Integer.parseInt(arguments[0]));
                 return;
@@ -56,32 +77,93 @@ public final class ApplicationBenchmark {
         }
     }
 
-    private void start(List<String> options, List<String> urls) throws IOException {
+    private Process launch(String url) throws IOException {
+        List<String> command = new ArrayList<>(
+                List.of(Path.of(System.getProperty("java.home"), "bin/java").toString()));
+        command.addAll(options);
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), ShopInstance.class.getName(), url));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    private void start() throws IOException {
         long beganNs = System.nanoTime();
         for (String url : urls) {
-            List<String> command = new ArrayList<>(
-                    List.of(Path.of(System.getProperty("java.home"), "bin/java").toString()));
-            command.addAll(options);
-            command.addAll(List.of("-cp", System.getProperty("java.class.path"), ShopInstance.class.getName(), url));
-            instances.add(new ProcessBuilder(command)
-                    .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .start());
+            instances.add(launch(url));
         }
         answers(instances);
-        if (!EACH_INSTANCE) {
-            print("Start: until all have a connection, s", (System.nanoTime() - beganNs) / 1e9);
+        run(instances, "READY 0");
+        if (!EACH_INSTANCE && !RESTARTS) {
+            print("Start: until all are ready, s", (System.nanoTime() - beganNs) / 1e9);
         }
         run(instances.subList(0, 1), "LOAD 0");
     }
 
-    private void measureCold() throws IOException {
-        Latencies first = run(instances, "MIXED 20");
-        first.reads.add(first.writes);
-        print("Seconds 0 to 20: 99th percentile, ms", first.reads.getValueAtPercentile(99) / 1e3);
-        printMedians("Seconds 20 to 40", run(instances, "MIXED 20"));
+    private void measureCold() throws IOException, InterruptedException {
+        print("Seconds 0 to 20: 99th percentile, ms", serve(20).all().getValueAtPercentile(99) / 1e3);
+        printMedians("Seconds 20 to 40", serve(20));
     }
 
-    private void measureWarm(int warmUpSeconds) throws IOException {
+    private Latencies serve(int seconds) throws IOException, InterruptedException {
+        Latencies first = share(instances);
+        Thread.sleep(Duration.ofSeconds(seconds));
+        Latencies all = run(instances, "SERVE 0");
+        all.reads.add(first.reads);
+        all.writes.add(first.writes);
+        return all;
+    }
+
+    /** Divides the requests among these instances. Returns their latencies until now. */
+    private static Latencies share(List<Process> serving) throws IOException {
+        return run(serving, "SERVE " + REQUESTS_PER_SECOND / serving.size());
+    }
+
+    /** Prints the rows of a table. Each instance gets its full share as soon as it is ready, and the next one then stops. */
+    private void measureRestarts(int warmUpSeconds) throws IOException, InterruptedException {
+        run(instances, "ORDERS " + warmUpSeconds);
+        run(instances, "PAGES " + warmUpSeconds / 10);
+        serve(warmUpSeconds / 4);
+        printPercentiles("warm", serve(20).all());
+        Histogram whole = share(instances).all();
+        for (int i = 0; i < instances.size(); i++) {
+            Process old = instances.get(i);
+            List<Process> others =
+                    instances.stream().filter(each -> each != old).toList();
+            whole.add(share(others).all());
+            whole.add(run(List.of(old), "SERVE 0").all());
+            // Process.destroy would also close its streams.
+            old.toHandle().destroy();
+            old.waitFor();
+            long beganNs = System.nanoTime();
+            instances.set(i, launch(urls.get(i)));
+            answers(instances.subList(i, i + 1));
+            run(instances.subList(i, i + 1), "READY 0");
+            Histogram meanwhile = share(instances).all();
+            printPercentiles(
+                    "until instance %d is ready again, %.1f s after its start"
+                            .formatted(i + 1, (System.nanoTime() - beganNs) / 1e9),
+                    meanwhile);
+            whole.add(meanwhile);
+        }
+        Histogram after = serve(20).all();
+        printPercentiles("the next 20 s", after);
+        whole.add(after);
+        printPercentiles("the whole restart", whole);
+    }
+
+    private static void printPercentiles(String phase, Histogram found) {
+        System.out.printf(
+                Locale.ROOT,
+                "| %s | %,d | %.1f | %,.0f | %,.0f |%n",
+                phase,
+                found.getTotalCount(),
+                found.getValueAtPercentile(50) / 1e3,
+                found.getValueAtPercentile(99) / 1e3,
+                found.getMaxValue() / 1e3);
+    }
+
+    private void measureWarm(int warmUpSeconds) throws IOException, InterruptedException {
         run(instances, "ORDERS " + warmUpSeconds);
         for (String kind : List.of("Orders", "Updates", "Pages")) {
             String phase = kind.toUpperCase(Locale.ROOT);
@@ -90,7 +172,7 @@ public final class ApplicationBenchmark {
                     "Warm: " + kind.toLowerCase(Locale.ROOT) + " a second",
                     run(instances, phase + " 10").count() / 10.0);
         }
-        printMedians("Warm", run(instances, "MIXED 10"));
+        printMedians("Warm", serve(10));
     }
 
     /** Prints the rows of a table. The instance that leads has the lowest median. */
@@ -109,8 +191,7 @@ public final class ApplicationBenchmark {
             for (Process instance : instances) {
                 Latencies found = answers(List.of(instance));
                 count += found.count();
-                found.reads.add(found.writes);
-                mediansUs.accept(found.reads.getValueAtPercentile(50));
+                mediansUs.accept(found.all().getValueAtPercentile(50));
             }
             System.out.printf(
                     Locale.ROOT,

@@ -16,16 +16,19 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+import org.flotilladb.FlotillaDataSource;
 
 /**
  * An instance of the application of {@link ApplicationBenchmark}. It has five connections, and prepares each statement for each use. A line
- * of its input names a {@link Phase} and its seconds, and the answer has the latencies of the reads and of the writes.
+ * of its input names a {@link Phase} and its seconds, or its requests a second. The answer has the latencies of the reads and of the writes
+ * since the last answer.
  */
 public final class ShopInstance {
     static final String ANSWER = "latencies ";
@@ -34,13 +37,20 @@ public final class ShopInstance {
     private static final int CUSTOMERS = Integer.getInteger("shop.customers", 100_000);
     private static final int CUSTOMERS_IN_TOWN = 10;
 
-    /** The mean pause between the requests of a connection, for 100 requests a second at this instance. */
-    private static final double MEAN_PAUSE_NS = CONNECTIONS * 1e7;
+    /** Of the phase SERVE. */
+    private static volatile int requestsPerSecond;
+
+    private static volatile long endNs;
 
     private enum Phase {
         LOAD,
-        /** Requests arrive at random times, whether or not the earlier ones have ended. One in five is an order, the others are pages. */
-        MIXED,
+        /** Answers when the cluster can spare another instance. */
+        READY,
+        /**
+         * Requests arrive at random times, whether or not the earlier ones have ended. One in five is an order, the others are pages. It
+         * answers at once, and lasts until its rate is 0.
+         */
+        SERVE,
         PAGES,
         UPDATES,
         ORDERS,
@@ -52,8 +62,8 @@ public final class ShopInstance {
 
     private final Connection connection;
     private final SplittableRandom random = new SplittableRandom();
-    private final Histogram reads = new Histogram(2);
-    private final Histogram writes = new Histogram(2);
+    private final Recorder reads = new Recorder(2);
+    private final Recorder writes = new Recorder(2);
 
     private ShopInstance(Connection connection) {
         this.connection = connection;
@@ -66,23 +76,39 @@ public final class ShopInstance {
         }
         ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        List<Future<Void>> running = new ArrayList<>();
         try {
             for (String line = answer(users, input); line != null; line = answer(users, input)) {
                 String[] words = line.split(" ", -1);
                 Phase phase = Phase.valueOf(words[0]);
+                int number = Integer.parseInt(words[1]);
                 if (phase == Phase.LOAD) {
                     users.get(0).load();
                 }
-                long endNs = System.nanoTime() + Long.parseLong(words[1]) * 1_000_000_000L;
-                List<Callable<Void>> work = users.stream()
-                        .map(user -> (Callable<Void>) () -> user.run(phase, endNs))
-                        .toList();
-                for (Future<Void> done : threads.invokeAll(work)) {
-                    done.get();
+                while (phase == Phase.READY && !isReady(arguments[0])) {
+                    Thread.sleep(100);
+                }
+                boolean lasts = phase == Phase.SERVE && number > 0;
+                if (lasts) {
+                    requestsPerSecond = number;
+                }
+                endNs = System.nanoTime() + (lasts ? TimeUnit.DAYS : TimeUnit.SECONDS).toNanos(number);
+                if (running.isEmpty() && number > 0) {
+                    users.forEach(user -> running.add(threads.submit(() -> user.run(phase))));
+                }
+                while (!lasts && !running.isEmpty()) {
+                    running.removeFirst().get();
                 }
             }
         } finally {
             threads.shutdownNow();
+        }
+    }
+
+    /** Its node runs on, because the connections use it. */
+    private static boolean isReady(String url) {
+        try (FlotillaDataSource source = new FlotillaDataSource(url, "", "")) {
+            return !url.startsWith("jdbc:flotilla:") || source.isReady();
         }
     }
 
@@ -93,16 +119,15 @@ public final class ShopInstance {
         return input.readLine();
     }
 
-    private static String drain(List<Histogram> parts) {
+    private static String drain(List<Recorder> parts) {
         Histogram all = new Histogram(2);
-        parts.forEach(all::add);
-        parts.forEach(Histogram::reset);
+        parts.forEach(part -> all.add(part.getIntervalHistogram()));
         ByteBuffer bytes = ByteBuffer.allocate(all.getNeededByteBufferCapacity());
         int length = all.encodeIntoByteBuffer(bytes);
         return Base64.getEncoder().encodeToString(Arrays.copyOf(bytes.array(), length));
     }
 
-    private Void run(Phase phase, long endNs) throws SQLException {
+    private Void run(Phase phase) throws SQLException {
         connection.setTransactionIsolation(
                 phase == Phase.SNAPSHOTS
                         ? Connection.TRANSACTION_REPEATABLE_READ
@@ -111,7 +136,7 @@ public final class ShopInstance {
             for (long leftNs = dueNs - System.nanoTime(); leftNs > 0; leftNs = dueNs - System.nanoTime()) {
                 LockSupport.parkNanos(leftNs);
             }
-            Phase kind = phase != Phase.MIXED ? phase : random.nextInt(5) == 0 ? Phase.ORDERS : Phase.PAGES;
+            Phase kind = phase != Phase.SERVE ? phase : random.nextInt(5) == 0 ? Phase.ORDERS : Phase.PAGES;
             switch (kind) {
                 case PAGES -> showPage();
                 case SNAPSHOTS -> showSnapshot();
@@ -125,7 +150,9 @@ public final class ShopInstance {
     }
 
     private long next(Phase phase, long lastDueNs) {
-        return phase == Phase.MIXED ? lastDueNs + (long) (random.nextExponential() * MEAN_PAUSE_NS) : System.nanoTime();
+        return phase == Phase.SERVE
+                ? lastDueNs + (long) (random.nextExponential() * CONNECTIONS * 1e9 / requestsPerSecond)
+                : System.nanoTime();
     }
 
     /** Five customers by key, and those of a town by an index. */

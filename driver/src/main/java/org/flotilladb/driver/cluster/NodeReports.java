@@ -299,6 +299,9 @@ public final class NodeReports {
             if (!report.status.getPendingRestore().isEmpty()) {
                 return report.status.getPendingRestore();
             }
+            if (report.status.getWarmsUp()) {
+                return host + " is warming up";
+            }
         }
         return null;
     }

@@ -6,6 +6,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -41,6 +42,8 @@ public final class RegionKeySpace implements KeySpace {
     public enum Location {
         /** In the memory of this process. */
         MEMORY,
+        /** The same, for the warm-up of a node. */
+        WARM_UP,
         /** In directories that only this process can use. */
         DIRECTORY,
         /** In directories of this process, which also serves other processes of its user. */
@@ -71,6 +74,7 @@ public final class RegionKeySpace implements KeySpace {
     private volatile boolean takesBlocks;
     private volatile String directory = "";
     private volatile IntSupplier failingBackups = () -> 0;
+    private volatile BooleanSupplier nodeWarmsUp = () -> false;
 
     /** Null outside of tests. Set before a view is handed out. */
     private CommitInterceptor interceptor;
@@ -183,7 +187,7 @@ public final class RegionKeySpace implements KeySpace {
     }
 
     private boolean isOnlyClient() {
-        return location == Location.MEMORY || location == Location.DIRECTORY;
+        return location == Location.MEMORY || isForWarmUp() || location == Location.DIRECTORY;
     }
 
     /** Whether this is a {@code file:} database that several processes may use. */
@@ -224,6 +228,20 @@ public final class RegionKeySpace implements KeySpace {
     public TemporarySpace temporarySpace() {
         TemporarySpace space = client.memory().temporarySpace();
         return space != null ? space : TemporarySpace.unlimited();
+    }
+
+    @Override
+    public boolean isForWarmUp() {
+        return location == Location.WARM_UP;
+    }
+
+    public void reportWarmUpOf(BooleanSupplier node) {
+        nodeWarmsUp = node;
+    }
+
+    @Override
+    public boolean awaitsWarmUp() {
+        return nodeWarmsUp.getAsBoolean();
     }
 
     @Override
@@ -331,6 +349,9 @@ public final class RegionKeySpace implements KeySpace {
         KeySpaceException stopped = failure();
         if (stopped != null || closed.get()) {
             return ClusterHealth.without(stopped != null ? stopped.getMessage() : HealthCheck.CLOSED);
+        }
+        if (awaitsWarmUp()) {
+            return ClusterHealth.without("This instance is warming up.");
         }
         if (!isOfThisProcess()) {
             return NodeReports.ask(

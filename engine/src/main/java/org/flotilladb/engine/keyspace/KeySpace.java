@@ -73,6 +73,16 @@ public interface KeySpace extends AutoCloseable {
         return TemporarySpace.unlimited();
     }
 
+    /** Whether its statements only warm up the code of a node, so that no metric or log shows them. */
+    default boolean isForWarmUp() {
+        return false;
+    }
+
+    /** Whether the node of this process is still warming up, and so is not ready. */
+    default boolean awaitsWarmUp() {
+        return false;
+    }
+
     /** Whether the data are lost when the key space is closed. */
     default boolean isInMemory() {
         return false;

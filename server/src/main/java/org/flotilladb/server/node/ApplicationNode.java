@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.base.threads.Repair;
 import org.flotilladb.base.threads.Waits;
 import org.flotilladb.driver.EmbeddedNode;
@@ -52,14 +53,16 @@ final class ApplicationNode implements EmbeddedNode {
     /** A failed node must not vote. It stops on another thread, because it waits for the thread that reports the failure. */
     private final Repair stopAfterFailure = new Repair("stop a failed node", this::stop);
 
+    private final WarmUp warmUp;
     private final ServerNode node;
     private final InProcessClients clients;
 
     /** After an Error, {@link #close} is called again. */
     private volatile boolean hasLeft;
 
-    private ApplicationNode(NodeConfig config) throws SQLException {
+    private ApplicationNode(NodeConfig config, WarmUp warmUp) throws SQLException {
         this.config = config;
+        this.warmUp = warmUp;
         String certificates = config.text(UrlSetting.CERTS);
         NodeOptions options = NodeOptions.of(config.directory(), config.listen())
                 .withAdvertise(config.advertise())
@@ -69,6 +72,7 @@ final class ApplicationNode implements EmbeddedNode {
                         config.list(UrlSetting.DISCOVER),
                         config.number(UrlSetting.EXPECT),
                         config.number(UrlSetting.START_TIMEOUT_MS)))
+                .withWarmUp(warmUp::isRunning)
                 .withEphemeral(config.flag(UrlSetting.EPHEMERAL))
                 .withBackupPlaces(config.list(UrlSetting.BACKUP_PLACES))
                 .withRestores(config.restores())
@@ -112,12 +116,31 @@ final class ApplicationNode implements EmbeddedNode {
 
     /** @throws SQLException with a message for the user */
     static ApplicationNode start(NodeConfig config) throws SQLException {
+        InliningLimit.request();
+        WarmUp warmUp = new WarmUp(wantsWarmUp(config));
+        ApplicationNode started = null;
         try {
             StoppedDirectories.check(config.directory());
-            return new ApplicationNode(config);
+            started = new ApplicationNode(config, warmUp);
+            return started;
         } catch (NodeStartException | StorageException e) {
             throw new SQLException(inSettings(e.getMessage()), "08001", 90020, e);
+        } finally {
+            if (started == null) {
+                warmUp.close();
+            }
         }
+    }
+
+    /** Nobody takes the requests of a single node while it warms up. */
+    private static boolean wantsWarmUp(NodeConfig config) {
+        return switch (config.text(UrlSetting.WARM_UP)) {
+            case "WAIT" -> true;
+            case "OFF" -> false;
+            default ->
+                Stream.of(UrlSetting.PEERS, UrlSetting.JOIN, UrlSetting.DISCOVER)
+                        .anyMatch(list -> !config.list(list).isEmpty());
+        };
     }
 
     /** Replaces the options of the command by the settings of a URL. */
@@ -145,7 +168,9 @@ final class ApplicationNode implements EmbeddedNode {
             throw new SQLException("OPERATION_TIMEOUT_MS must be above 0, it is " + operationTimeoutMs + ".", "08001");
         }
         awaitCluster(clients.connect(addresses(), startTimeoutMs), startTimeoutMs);
-        InliningLimit.request();
+        if (config.text(UrlSetting.WARM_UP).equals("WAIT")) {
+            warmUp.await();
+        }
         TransactionClient client = clients.connect(addresses(), operationTimeoutMs);
         client.named(ClusterKeySpaces.thisProcess());
         node.backups().grantAtStart();
@@ -278,7 +303,7 @@ final class ApplicationNode implements EmbeddedNode {
         }
         // The transport closes before the node. Running statements then fail and do not send requests to other nodes.
         clients.disconnect();
-        try {
+        try (warmUp) {
             node.close();
         } catch (IllegalStateException e) {
             LOG.warn("The node in {} did not stop cleanly; committed data are on disk", config.directory(), e);

@@ -84,6 +84,7 @@ final class EmbeddedDatabase {
     private final AutoCloseable stopStores = this::stopStores;
 
     private boolean isClosing;
+    private boolean isForWarmUp;
 
     /** Null without AUTO_SERVER. */
     private GuestPorts ports;
@@ -108,6 +109,11 @@ final class EmbeddedDatabase {
     /** Registers a part that closes with the database. Parts close in the reverse order. */
     <T extends AutoCloseable> T keep(T part) {
         return parts.keep(part);
+    }
+
+    /** The Stores that are added from now on commit like those of a node, and appear in no metrics. */
+    void serveWarmUp() {
+        isForWarmUp = true;
     }
 
     /** Lets other processes use the Stores that are added from now on. The caller has locked the directory. */
@@ -183,7 +189,9 @@ final class EmbeddedDatabase {
 
     private CommitSettings commits() {
         int processors = Runtime.getRuntime().availableProcessors();
-        if (addresses.size() > 1) {
+        if (isForWarmUp) {
+            return CommitSettings.syncedBy(syncs, processors);
+        } else if (addresses.size() > 1) {
             return path == null ? CommitSettings.IN_LOOP : CommitSettings.syncedBy(syncs, processors);
         }
         return path == null
@@ -247,9 +255,11 @@ final class EmbeddedDatabase {
                 new ClientEnvironment(
                         clock, scheduler, SeededRandom.fromSystem(), transport, local, FailPoints.OFF, syncs));
         client.named("this process");
-        RegionKeySpace.Location location = path == null
-                ? RegionKeySpace.Location.MEMORY
-                : ports == null ? RegionKeySpace.Location.DIRECTORY : RegionKeySpace.Location.SHARED_DIRECTORY;
+        RegionKeySpace.Location location = isForWarmUp
+                ? RegionKeySpace.Location.WARM_UP
+                : path == null
+                        ? RegionKeySpace.Location.MEMORY
+                        : ports == null ? RegionKeySpace.Location.DIRECTORY : RegionKeySpace.Location.SHARED_DIRECTORY;
         RegionKeySpace keySpace = new RegionKeySpace(
                 client,
                 location,
@@ -259,11 +269,13 @@ final class EmbeddedDatabase {
                 new ClusterInstances(client, ports == null ? null : transport),
                 this::closeUnderUsers);
         keySpace.setDirectory(path == null ? "" : path.toAbsolutePath().toString());
-        stores.forEach((address, store) -> keep(MetricSources.add(new MetricSource(
-                // The Stores of all databases in memory have the same addresses.
-                path == null ? name + "/" + address : address,
-                () -> ProcessStatus.of(store),
-                values -> MetricSource.surveyCluster(keySpace, values)))::run));
+        if (!isForWarmUp) {
+            stores.forEach((address, store) -> keep(MetricSources.add(new MetricSource(
+                    // The Stores of all databases in memory have the same addresses.
+                    path == null ? name + "/" + address : address,
+                    () -> ProcessStatus.of(store),
+                    values -> MetricSource.surveyCluster(keySpace, values)))::run));
+        }
         if (path != null) {
             stores.values()
                     .forEach(store -> parts.expectProgress(

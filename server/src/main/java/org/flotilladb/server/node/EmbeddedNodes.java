@@ -19,6 +19,7 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
+import org.flotilladb.region.storage.rocksdb.RocksInMemory;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.common.LogSettings;
 import org.flotilladb.region.store.common.SplitSettings;
@@ -72,6 +73,32 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
             database.add(inMemory(settings(i, addresses), regionSplitBytes), logs, data, null);
         }
         return database.start();
+    }
+
+    /** Opens a Store that leaves no trace, and runs the same code as that of a node. */
+    static KeySpace openForWarmUp() {
+        List<String> addresses = List.of("warm-up");
+        EmbeddedDatabase database = new EmbeddedDatabase("flotilla-warm-up", null, addresses);
+        database.serveWarmUp();
+        return start(database, () -> {
+            RocksInMemory rocks = database.keep(new RocksInMemory());
+            LogStore logs = database.keep(rocks.openLogs());
+            database.add(embedded(settings(1, addresses), 0), logs, database.keep(rocks.openData()), null);
+        });
+    }
+
+    private static KeySpace start(EmbeddedDatabase database, Runnable addStores) {
+        boolean started = false;
+        try {
+            addStores.run();
+            KeySpace keySpace = database.start();
+            started = true;
+            return keySpace;
+        } finally {
+            if (!started) {
+                database.close();
+            }
+        }
     }
 
     @Override
@@ -129,8 +156,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         List<String> addresses =
                 directories.stream().map(each -> FILE_ADDRESS + each).toList();
         EmbeddedDatabase database = new EmbeddedDatabase("flotilla-" + path.getFileName(), path, addresses);
-        boolean started = false;
-        try {
+        return start(database, () -> {
             for (int i = 1; i <= directories.size(); i++) {
                 DataDirectory directory = database.keep(DataDirectory.open(directories.get(i - 1)));
                 if (i == 1 && guests != null) {
@@ -139,14 +165,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
                 }
                 open(database, directory, embedded(settings(i, addresses), regionSplitBytes));
             }
-            KeySpace keySpace = database.start();
-            started = true;
-            return keySpace;
-        } finally {
-            if (!started) {
-                database.close();
-            }
-        }
+        });
     }
 
     /** Opens one Store. If this fails, the other Stores may still be a majority. */

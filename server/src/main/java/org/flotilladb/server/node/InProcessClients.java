@@ -51,7 +51,7 @@ final class InProcessClients implements AutoCloseable {
 
     /** @param failure returns why the node has stopped, or null */
     KeySpace keySpace(TransactionClient client, Supplier<RuntimeException> failure) {
-        return new RegionKeySpace(
+        RegionKeySpace keySpace = new RegionKeySpace(
                 client,
                 node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
                 () -> ClusterKeySpaces.status(
@@ -60,6 +60,8 @@ final class InProcessClients implements AutoCloseable {
                 () -> null,
                 new ClusterInstances(client, transport),
                 () -> {});
+        keySpace.reportWarmUpOf(node.options()::warmsUp);
+        return keySpace;
     }
 
     ThreadScheduler scheduler() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.engine.backup.RestoreSource;
 import org.flotilladb.engine.factory.StoredBackups;
@@ -39,6 +40,7 @@ public final class NodeOptions implements Cloneable {
     private List<String> backupPlaces = List.of();
     private Map<String, RestoreSource> restores = Map.of();
     private boolean javaAllowed;
+    private BooleanSupplier warmsUp = () -> false;
 
     private NodeOptions() {}
 
@@ -48,6 +50,15 @@ public final class NodeOptions implements Cloneable {
                 .with(copy -> copy.data = data)
                 .withListen(listen)
                 .withAdvertise(listen);
+    }
+
+    /** Whether the process is still warming up. */
+    boolean warmsUp() {
+        return warmsUp.getAsBoolean();
+    }
+
+    NodeOptions withWarmUp(BooleanSupplier isRunning) {
+        return with(copy -> copy.warmsUp = isRunning);
     }
 
     /** The data directory. */

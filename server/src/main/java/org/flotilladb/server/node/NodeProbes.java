@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.flotilladb.base.threads.Mishaps;
@@ -31,6 +32,7 @@ final class NodeProbes {
     private static final Optional<String> NO_ANSWER = Optional.of("the cluster does not answer");
 
     private final NodeParts parts;
+    private final BooleanSupplier warmsUp;
     private final ThreadScheduler timer;
     private final ClusterCheck readiness;
     private final ClusterCheck majority;
@@ -46,7 +48,8 @@ final class NodeProbes {
 
     private record Running(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {}
 
-    NodeProbes(NodeParts parts) {
+    NodeProbes(NodeParts parts, BooleanSupplier warmsUp) {
+        this.warmsUp = warmsUp;
         this.parts = parts;
         timer = parts.scheduler("flotilla-probe-timer", 1);
         readiness = new ClusterCheck(NodeProbes::whatIsMissing);
@@ -131,13 +134,17 @@ final class NodeProbes {
             if (why.isEmpty()) {
                 isJoining = false;
             }
-            return why;
+            return why.or(this::warmUp);
         });
     }
 
     /** A rollout counts an instance that serves, and then ends another one. So a new node first waits until the cluster is complete with it. */
     private CompletableFuture<Optional<String>> whyNotServing() {
-        return isJoining ? whyNotReady() : majority.ask();
+        return isJoining ? whyNotReady() : majority.ask().thenApply(why -> why.or(this::warmUp));
+    }
+
+    private Optional<String> warmUp() {
+        return warmsUp.getAsBoolean() ? Optional.of("this node is warming up") : Optional.empty();
     }
 
     private Optional<String> localObstacle(Running node) {

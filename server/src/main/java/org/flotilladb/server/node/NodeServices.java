@@ -225,6 +225,7 @@ final class NodeServices {
                 .addAllMissingNodes(majority.last().missing())
                 .setClusterId(storage.directory.clusterId())
                 .setWaitsFor(founding.waitsFor())
+                .setWarmsUp(node.options().warmsUp())
                 .setOnlyCopy(onlyCopy.warning())
                 .setSecurityWarning((security.warning(Instant.now()) + " "
                                 + (security.isEncrypted() ? authenticator.warning() : ""))

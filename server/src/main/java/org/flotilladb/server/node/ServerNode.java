@@ -103,7 +103,7 @@ public final class ServerNode implements AutoCloseable {
         }
         boolean started = false;
         try {
-            probes = new NodeProbes(parts);
+            probes = new NodeProbes(parts, wanted::warmsUp);
             NodeConsole console = wanted.console() ? parts.keep(new NodeConsole(wanted, security)) : null;
             serveHttp(wanted.http(), console, notice);
             directory = parts.keep(DataDirectory.open(path));

@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,13 +25,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.driver.cluster.NodeReports;
+import org.flotilladb.driver.jdbc.FlotillaConnection;
+import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -216,6 +224,45 @@ class ChangingNodesTest {
         await(() -> get(http.get(3), "/ready").startsWith("503 not ready: "));
         await(() -> get(http.get(3), "/serving").equals("200 serving"));
         assertEquals(List.of(), failures);
+    }
+
+    @Test
+    void nodeThatWarmsUpLivesButIsNotReadyByAnyQuestion() throws Exception {
+        String http = ReservedPorts.address();
+        List<String> listen = ReservedPorts.addresses(1);
+        AtomicBoolean warmsUp = new AtomicBoolean(true);
+        ServerNode node =
+                start(NodeOptions.of(folder, listen.get(0)).withHttp(http).withWarmUp(warmsUp::get));
+        await(() -> get(http, "/ready").equals("503 not ready: this node is warming up"));
+        assertFalse(node.probes.isJoining());
+        assertEquals("503 not serving: this node is warming up", get(http, "/serving"));
+        assertEquals("200 live", get(http, "/live"));
+        assertFalse(node.isReady());
+        try (InProcessClients clients = new InProcessClients(node, node.requests());
+                RegionKeySpace keys = (RegionKeySpace) clients.keySpace(clients.connect(listen, 10_000), () -> null);
+                SqlDatabase database = SqlDatabases.open(keys, "main", Map.of());
+                Connection own = new FlotillaConnection(
+                        database.connect("", new char[0], Map.of()), "", null, () -> {}, () -> false, () -> {})) {
+            Supplier<String> ofCommand =
+                    () -> NodeReports.ask(keys.client().environment().transport(), listen, 60_000)
+                            .notServing(listen);
+            assertEquals("This instance is warming up.", keys.health().problem());
+            assertEquals(listen.get(0) + " is warming up", ofCommand.get());
+            assertFalse(isReadyInSql(own));
+
+            warmsUp.set(false);
+            await(() ->
+                    get(http, "/serving").equals("200 serving") && keys.health().serves());
+            await(node::isReady);
+            assertNull(ofCommand.get());
+            assertTrue(isReadyInSql(own));
+        }
+    }
+
+    private static boolean isReadyInSql(Connection connection) throws SQLException {
+        try (ResultSet row = connection.createStatement().executeQuery("SELECT FLOTILLA_READY()")) {
+            return row.next() && row.getBoolean(1);
+        }
     }
 
     @Test

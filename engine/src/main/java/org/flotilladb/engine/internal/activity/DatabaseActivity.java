@@ -27,6 +27,10 @@ public final class DatabaseActivity implements AutoCloseable {
 
     private final InstanceChannel channel;
     private final long databaseId;
+
+    /** Whether its statements appear in the metrics and logs of the process. */
+    final boolean isCounted;
+
     private final long instance = ThreadLocalRandom.current().nextLong();
     private final Map<Long, SessionActivity> sessions = new ConcurrentHashMap<>();
     final StatementStatistics statistics = new StatementStatistics();
@@ -39,7 +43,8 @@ public final class DatabaseActivity implements AutoCloseable {
 
     private @Nullable Runnable stopListening;
 
-    public DatabaseActivity(InstanceChannel channel, long databaseId) {
+    public DatabaseActivity(InstanceChannel channel, long databaseId, boolean isCounted) {
+        this.isCounted = isCounted;
         this.channel = channel;
         this.databaseId = databaseId;
     }

@@ -138,7 +138,7 @@ public final class SessionActivity implements TransactionObserver {
         long durationNs = System.nanoTime() - beganNs;
         isRunning = false;
         StatementUsage own = Objects.requireNonNull(statement);
-        if (!own.isCounted) {
+        if (!own.isCounted || !database.isCounted) {
             return;
         }
         rows = failure == null ? rows : 0;
@@ -234,7 +234,7 @@ public final class SessionActivity implements TransactionObserver {
 
     @Override
     public void ended(StatementTransaction ended) {
-        if (ended.commitTs() != 0) {
+        if (ended.commitTs() != 0 && database.isCounted) {
             SqlEvent.COMMIT.count();
             database.committed(ended, identity);
         }

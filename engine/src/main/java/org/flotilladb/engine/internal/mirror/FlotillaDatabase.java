@@ -123,7 +123,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.tableResources = new TableResources(transactions, id, statistics.tables());
         this.orderedValues = new OrderedValues(transactions, id);
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
-        this.activity = new DatabaseActivity(keySpace.instances(), id);
+        this.activity = new DatabaseActivity(keySpace.instances(), id, !keySpace.isForWarmUp());
         RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id), null);
         this.lobs = new LobStorage(
                 id,

@@ -14,7 +14,7 @@ import org.flotilladb.engine.keyspace.InstanceChannel;
 import org.junit.jupiter.api.Test;
 
 class DatabaseActivityTest {
-    private final DatabaseActivity database = new DatabaseActivity(InstanceChannel.NONE, 1);
+    private final DatabaseActivity database = new DatabaseActivity(InstanceChannel.NONE, 1, true);
     private final SessionActivity session = database.open("SA", new SlowStatementLog(Long.MAX_VALUE, false), () -> {});
 
     private void run(StatementUsage usage, long durationNs) {

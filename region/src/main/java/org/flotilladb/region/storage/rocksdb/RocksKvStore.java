@@ -75,7 +75,7 @@ public final class RocksKvStore implements KvStore {
     }
 
     private final String where;
-    /** Null if the database uses another environment. */
+    /** Null if the files are in memory, where RocksDB refuses a sync. */
     private final Path files;
 
     private final Cache cache;
@@ -105,7 +105,7 @@ public final class RocksKvStore implements KvStore {
         this(directory, memory, null, true);
     }
 
-    /** Uses another environment, such as RocksDB's in-memory one; null for the file system. */
+    /** Uses RocksDB's environment in memory; null for the file system. */
     public RocksKvStore(Path directory, long cacheBytes, Env env) {
         this(directory, DataMemory.ofCache(cacheBytes), env, true);
     }
@@ -442,6 +442,9 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public void sync() {
+        if (files == null) {
+            return;
+        }
         int slot = users.enter();
         try {
             db.syncWal();

@@ -55,7 +55,7 @@ public final class RocksLogStore implements LogStore {
     }
 
     private final String where;
-    /** Null if the database uses another environment. */
+    /** Null if the files are in memory, where RocksDB refuses a sync. */
     private final Path files;
 
     private final Cache cache = DataMemory.newCache(CACHE_BYTES);
@@ -90,7 +90,7 @@ public final class RocksLogStore implements LogStore {
         this(directory, null);
     }
 
-    /** Uses another environment, such as RocksDB's in-memory one; null for the file system. */
+    /** Uses RocksDB's environment in memory; null for the file system. */
     public RocksLogStore(Path directory, Env env) {
         this(directory, env, WRITE_BUFFER_BYTES);
     }
@@ -302,7 +302,9 @@ public final class RocksLogStore implements LogStore {
         try {
             // Read first: the fsync need not cover the batches that are written while it runs.
             long sequence = db.getLatestSequenceNumber();
-            db.syncWal();
+            if (files != null) {
+                db.syncWal();
+            }
             synced(sequence);
         } catch (RocksDBException e) {
             throw RocksErrors.of("write", where, e);

@@ -14,6 +14,7 @@ import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -90,7 +91,8 @@ public final class FlotillaFunctions {
     public static boolean ready(Connection connection) throws SQLException {
         SessionLocal session = H2Sessions.of(connection);
         try {
-            return ReadinessCheck.missing(CatalogMirror.of(session).keySpace().clusterAdmin()) == null;
+            KeySpace keySpace = CatalogMirror.of(session).keySpace();
+            return !keySpace.awaitsWarmUp() && ReadinessCheck.missing(keySpace.clusterAdmin()) == null;
         } catch (KeySpaceException e) {
             return false;
         }
