@@ -41,6 +41,24 @@
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
-  <build><plugins><plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId></plugin></plugins></build>
+  <build>
+    <plugins>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId></plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
+        <executions><execution><id>large-methods</id><phase>process-classes</phase><goals><goal>exec</goal></goals></execution></executions>
+        <configuration>
+          <executable>${java.home}/bin/java</executable>
+          <arguments>
+            <argument>-XX:TieredStopAtLevel=1</argument>
+            <argument>-classpath</argument>
+            <classpath />
+            <argument>${project.basedir}/src/build/ListLargeMethods.java</argument>
+            <argument>${project.build.outputDirectory}/org/flotilladb/driver/large-methods.txt</argument>
+          </arguments>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
 </project>

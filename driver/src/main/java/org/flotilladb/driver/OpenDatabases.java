@@ -504,6 +504,9 @@ final class OpenDatabases {
         final long transactionBytes = transactionBytes(url);
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
             SqlDatabases.preload();
+        } else {
+            // Without a network the paths are short, and their reads need the inlining.
+            open.parts.keep(InliningLimit.addSoon());
         }
         KeySpace keySpace =
                 open.parts.keep(openKeySpace(url, url.flag(UrlSetting.AUTO_SERVER) ? open : null, loginTimeoutSeconds));

@@ -116,7 +116,6 @@ final class ApplicationNode implements EmbeddedNode {
 
     /** @throws SQLException with a message for the user */
     static ApplicationNode start(NodeConfig config) throws SQLException {
-        InliningLimit.request();
         WarmUp warmUp = new WarmUp(wantsWarmUp(config));
         ApplicationNode started = null;
         try {

@@ -9,6 +9,7 @@ import java.sql.DriverManager;
 import java.util.ArrayList;
 import java.util.List;
 import javax.management.ObjectName;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,13 +18,25 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The compiler directive of a node in an application, in a JVM whose options are not those of the tests. */
+/** The compiler directive of a node in an application and of a client, in a JVM whose options are not those of the tests. */
 @Tag("process")
 @Timeout(300)
 class InliningLimitTest {
     @Test
     void nodeLimitsOnlyItsOwnClasses(@TempDir Path folder) throws Exception {
         assertDirectives("org/h2/*.*, org/flotilladb/*.* true", "-Dother=1", 2, folder);
+    }
+
+    @Test
+    @Tag("slow")
+    void clientLimitsItsOwnClassesToo(@TempDir Path folder) throws Exception {
+        String listen = ReservedPorts.address();
+        try (FlotillaDataSource node =
+                new FlotillaDataSource("jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + listen, "", "")) {
+            node.getConnection().close();
+            assertDirectives(
+                    "org/h2/*.*, org/flotilladb/*.* true", "-Durl=jdbc:flotilla://" + listen + "/main", 2, folder);
+        }
     }
 
     @ParameterizedTest
@@ -64,7 +77,7 @@ class InliningLimitTest {
         private Application() {}
 
         public static void main(String[] arguments) throws Exception {
-            DriverManager.getConnection(arguments[0]);
+            DriverManager.getConnection(System.getProperty("url", arguments[0]));
             for (Thread thread : Thread.getAllStackTraces().keySet()) {
                 if (thread.getName().equals("flotilla-inlining")) {
                     thread.join();

@@ -1,4 +1,4 @@
-package org.flotilladb.server.node;
+package org.flotilladb.driver;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
@@ -26,27 +26,34 @@ final class InliningLimit {
     /** With more processors, the compiler has some for itself. */
     private static final int MAX_PROCESSORS = 4;
 
-    private static final AtomicBoolean REQUESTED = new AtomicBoolean();
+    /** A short program should not pay for the server of JMX, and has little to optimize. */
+    private static final long DELAY_NS = 1_000_000_000L;
+
+    private static final AtomicBoolean IS_ADDED = new AtomicBoolean();
 
     private InliningLimit() {}
 
-    /** Adds the compiler directive on another thread, once for the process. */
-    static void request() {
+    /** Adds the compiler directive on another thread, once for the process. Returns what cancels that. */
+    static AutoCloseable addSoon() {
+        Workers thread = new Workers("flotilla-inlining", 1).endingAfter(0);
         String isUseful = String.valueOf(Runtime.getRuntime().availableProcessors() <= MAX_PROCESSORS);
-        if (Boolean.parseBoolean(System.getProperty("flotilla.limitInlining", isUseful))
-                && !REQUESTED.getAndSet(true)) {
-            Workers.loop("flotilla-inlining", InliningLimit::add);
+        if (Boolean.parseBoolean(System.getProperty("flotilla.limitInlining", isUseful)) && !IS_ADDED.get()) {
+            thread.schedule(DELAY_NS, InliningLimit::add);
         }
+        return thread::finish;
     }
 
     private static void add() {
+        if (IS_ADDED.getAndSet(true)) {
+            return;
+        }
         // The build writes this list, see ListLargeMethods.
         try (InputStream methods = InliningLimit.class.getResourceAsStream("large-methods.txt")) {
             if (methods != null && isDefault("FreqInlineSize") && isDefault("TieredStopAtLevel")) {
                 add(directive(new String(methods.readAllBytes(), StandardCharsets.UTF_8)));
             }
         } catch (IOException | JMException | RuntimeException | LinkageError e) {
-            LOG.info("This JVM takes no compiler directive, so the node warms up more slowly: {}", e.toString());
+            LOG.info("This JVM takes no compiler directive, so Flotilla warms up more slowly: {}", e.toString());
         }
     }
 
