@@ -141,6 +141,7 @@ public final class AccountSecret {
         }
         // With that mode, only root can read the file of another account.
         boolean isPlanted = !isNamed
+                && LocalFiles.isPosix(file)
                 && account().equals("root")
                 && !Files.getOwner(file).getName().equals("root");
         return isPlanted ? "belongs to another account" : null;

@@ -1,5 +1,6 @@
 package org.flotilladb.region.storage.rocksdb;
 
+import java.io.File;
 import java.nio.file.Path;
 import org.rocksdb.Env;
 import org.rocksdb.RocksMemEnv;
@@ -13,6 +14,11 @@ public final class RocksInMemory implements AutoCloseable {
     }
 
     private final Env files = new RocksMemEnv(Env.getDefault());
+
+    /** In memory, RocksDB needs a name that begins with a slash, also on Windows. */
+    static String name(Path directory) {
+        return directory.toString().replace(File.separatorChar, '/');
+    }
 
     public RocksLogStore openLogs() {
         return new RocksLogStore(Path.of("/log"), files);

@@ -120,7 +120,7 @@ public final class RocksKvStore implements KvStore {
 
     private RocksKvStore(Path directory, DataMemory memory, Env env, boolean compacts) {
         this.compacts = compacts;
-        where = directory.toString();
+        where = env == null ? directory.toString() : RocksInMemory.name(directory);
         files = env == null ? directory : null;
         users = new CloseGuard("data", where);
         OpenFiles openFiles = new OpenFiles(directory);

@@ -110,7 +110,7 @@ public final class RocksLogStore implements LogStore {
     }
 
     private RocksLogStore(Path directory, Env env, long writeBufferBytes, boolean acceptsLoss) {
-        where = directory.toString();
+        where = env == null ? directory.toString() : RocksInMemory.name(directory);
         files = env == null ? directory : null;
         users = new CloseGuard("log", where);
         minDeadBytes = 4 * writeBufferBytes;
