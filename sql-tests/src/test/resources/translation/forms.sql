@@ -135,6 +135,8 @@ SELECT * FROM t, LATERAL (SELECT t.a) x => !ROW_NUMBER
 SELECT * FROM t FULL OUTER JOIN t u ON t.a = u.a => !UNION ALL
 SELECT a FROM t GROUP BY ROLLUP (a) => !UNION ALL
 WITH d AS (DELETE FROM t RETURNING a) SELECT * FROM d => !OLD TABLE
+CREATE TABLE u (LIKE t INCLUDING ALL) => !WITH NO DATA
+CREATE TABLE u AS SELECT * FROM t WITH NO DATA
 SELECT pg_advisory_lock(1) => !pg_advisory_xact_lock
 SELECT pg_try_advisory_xact_lock(hashtext('a')), pg_try_advisory_xact_lock(1, 2) => TRUE TRUE
 

@@ -37,10 +37,12 @@ class TranslatedJdbcTest {
             "INSERT INTO t (k, n) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET n = t.n + excluded.n";
 
     private final String url;
+    private final String postgresUrl;
     private Connection db;
 
     TranslatedJdbcTest(SqlPlace place) {
         url = place.url("translated");
+        postgresUrl = place.url("misread") + ";MODE=PostgreSQL";
     }
 
     @BeforeEach
@@ -129,6 +131,44 @@ class TranslatedJdbcTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "INSERT INTO docs (doc) VALUES (?)",
+                "INSERT INTO docs (tags) VALUES (?) RETURNING id",
+                "INSERT INTO docs (id, doc) VALUES (1, ?) ON CONFLICT (id) DO NOTHING",
+                "INSERT INTO docs (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET doc = ?",
+                "UPDATE docs SET doc = ?",
+                "UPDATE docs SET doc = COALESCE(?, doc)",
+                "SELECT id FROM docs WHERE doc = ?"
+            })
+    void postgresModeRefusesTheTextOfADocumentAsAParameter(String sql) throws SQLException {
+        try (Connection postgres = DriverManager.getConnection(postgresUrl)) {
+            Answers.of(postgres, "CREATE TABLE docs (id bigserial PRIMARY KEY, doc jsonb, tags text[], note text)");
+            Answers.of(postgres, "INSERT INTO docs (doc, note) VALUES ({'[1]'}::jsonb, {'[2]'})");
+            try (PreparedStatement statement = postgres.prepareStatement(sql)) {
+                statement.setString(1, "{\"a\": 1}");
+                SQLException refusal = assertThrows(SQLException.class, statement::execute);
+                assertTrue(refusal.getMessage().contains("?::jsonb"), refusal.getMessage());
+                if (!sql.startsWith("SELECT") && !sql.contains("RETURNING")) {
+                    statement.addBatch();
+                    statement.addBatch();
+                    assertThrows(SQLException.class, statement::executeBatch);
+                }
+                assertEquals("[1] [2]", Answers.of(postgres, "SELECT doc, note FROM docs"));
+                statement.setString(1, null);
+                statement.execute();
+            }
+        }
+    }
+
+    @Test
+    void questionMarkAsOperatorNamesItsAlternative() {
+        SQLException refusal =
+                assertThrows(SQLException.class, () -> db.createStatement().execute("SELECT k ? 'a' FROM t"));
+        assertTrue(refusal.getMessage().contains("JSON_EXISTS"), refusal.getMessage());
+    }
+
     @Test
     void advisoryLockEndsWithItsTransaction() throws SQLException {
         String tryLock = "SELECT pg_try_advisory_xact_lock({7})";
@@ -139,10 +179,10 @@ class TranslatedJdbcTest {
                 assertEquals("TRUE", Answers.of(db, tryLock));
                 assertEquals("FALSE", Answers.of(other, tryLock));
                 assertEquals("TRUE", Answers.of(other, "SELECT pg_try_advisory_xact_lock(0, 7)"));
-                assertEquals(
-                        "HYT00",
-                        assertThrows(SQLException.class, () -> Answers.of(other, "SELECT pg_advisory_xact_lock(7)"))
-                                .getSQLState());
+                SQLException timeout =
+                        assertThrows(SQLException.class, () -> Answers.of(other, "SELECT pg_advisory_xact_lock(7)"));
+                assertEquals("HYT00", timeout.getSQLState());
+                assertTrue(timeout.getMessage().contains("The key is in: advisory locks."), timeout.getMessage());
                 Answers.of(db, end);
                 assertEquals("TRUE", Answers.of(other, tryLock));
             }

@@ -162,7 +162,18 @@ public final class CommandListener implements DatabaseEventListener {
             running.alsoOnEnd(() -> forgetPlans(database));
             running.alsoOnEnd(ConstraintIndexes.resolve(session, statement));
         }
-        if (running.reader() != null && statement instanceof Query query) {
+        if (MisreadTexts.hasParameter(session, statement)) {
+            DbException refusal = DbException.convert(MisreadTexts.refusal());
+            if (statement.isQuery()) {
+                replace(running, new DelegatedQuery(session, statement, maxRows -> {
+                    throw refusal;
+                }));
+            } else {
+                replace(running, session, () -> {
+                    throw refusal;
+                });
+            }
+        } else if (running.reader() != null && statement instanceof Query query) {
             if (running.reader().takes(session, query)) {
                 replace(
                         running,

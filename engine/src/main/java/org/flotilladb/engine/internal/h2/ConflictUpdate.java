@@ -129,6 +129,9 @@ final class ConflictUpdate extends Upsert {
         clause.bind(statement, running.parameters(), proposed);
         try {
             Prepared typed = TypedPlans.forValues(session, CommandTree.firstContainer(running.command), statement);
+            if (MisreadTexts.hasParameter(session, typed)) {
+                throw DbException.convert(MisreadTexts.refusal());
+            }
             return RunningCommand.run(session, typed, () -> work.apply(typed));
         } finally {
             // The plan outlives the values, which may be large.

@@ -89,7 +89,8 @@ public final class KeyFormatter {
         int kind = reader.next();
         long owner = reader.number();
         if (kind == 'm' && owner >= 0) {
-            return new Place(null, owner == 0 ? "databases" : "catalog" + ofDatabase(owner), "");
+            String part = reader.next() == 'z' ? "advisory locks" : "catalog";
+            return new Place(null, owner == 0 ? "databases" : part + ofDatabase(owner), "");
         }
         long table = reader.number();
         if (kind == 'l' && owner >= 0 && table >= 0) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.internal.h2.MisreadTexts;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.h2.table.Table;
 import org.jspecify.annotations.Nullable;
@@ -141,8 +142,7 @@ public record StatementDescription(
             return SqlErrorConverter.unsupported(
                     "The operator || for JSON", "set each member with jsonb_set, or cast both sides to a text");
         } else if (has(Trait.MISREADS_TEXT)) {
-            return SqlErrorConverter.unsupported(
-                    "The text of a document or an array without a cast", "write '{...}'::jsonb or '{...}'::text[]");
+            return MisreadTexts.refusal();
         } else if (has(Trait.COMPARES_JSON)) {
             return SqlErrorConverter.unsupported(
                     "This way to compare or sort the result of -> or JSON_QUERY",

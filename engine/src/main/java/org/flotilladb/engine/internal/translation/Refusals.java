@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.translation;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.flotilladb.engine.TokenList;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.h2.api.ErrorCode;
@@ -48,14 +49,18 @@ final class Refusals {
                     "^ SET CONSTRAINTS"),
             new Form(
                     "A materialized view",
-                    "fill a table by MERGE, and repeat that with FLOTILLA_SCHEDULE",
+                    "use a view, or a table that the application fills by MERGE",
                     "MATERIALIZED VIEW"),
+            new Form(
+                    "A table LIKE another",
+                    "write CREATE TABLE copy AS SELECT * FROM t WITH NO DATA, and add its keys",
+                    "( LIKE"),
             new Form(
                     "Row security",
                     "grant a view that compares a column with CURRENT_USER",
                     "^ CREATE POLICY",
                     "ROW LEVEL SECURITY"),
-            new Form("LISTEN and NOTIFY", "insert into a table, and give it a listener", "^ LISTEN", "^ NOTIFY"),
+            new Form("LISTEN or NOTIFY", "insert into a table, and give it a listener", "^ LISTEN", "^ NOTIFY"),
             new Form(
                     "Procedural code",
                     "move it into the application; a column can have ON UPDATE CURRENT_TIMESTAMP",
@@ -102,6 +107,10 @@ final class Refusals {
             throw of(
                     "This UPDATE with FROM",
                     "write MERGE INTO t USING (query) s ON ... WHEN MATCHED THEN UPDATE SET ...");
+        }
+        // No parameter is followed by a text.
+        if (IntStream.range(0, in.size()).anyMatch(i -> in.is(i, "?") && in.string(i + 1) != null)) {
+            throw of("The operator ? for JSON", "write JSON_EXISTS(document, '$.name')");
         }
         for (Form form : FORMS) {
             for (String spelling : form.spellings) {
