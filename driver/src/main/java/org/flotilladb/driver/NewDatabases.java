@@ -110,25 +110,23 @@ public final class NewDatabases {
         if (url.kind() == JdbcUrl.Kind.CLUSTER || !LOG.isInfoEnabled()) {
             return;
         }
-        String mayFail;
-        try {
-            ClusterAdmin cluster = keySpace.clusterAdmin();
-            long voters = !keySpace.isCluster()
-                    ? 1
-                    : Math.min(
-                            cluster.stores().stream()
-                                    .filter(ClusterAdmin.StoreLine::placement)
-                                    .count(),
-                            Long.parseLong(cluster.settings().get("replicas")));
-            mayFail = Long.toString((voters - 1) / 2);
-        } catch (KeySpaceException e) {
-            mayFail = "unknown";
-        }
         LOG.info(
-                "Flotilla {} has opened the database {} in {}; nodes that may fail: {}",
+                "Flotilla {} has opened the database {} in {}{}",
                 DriverVersion.VERSION,
                 name,
                 url.path() == null ? "memory" : url.path(),
-                mayFail);
+                keySpace.isCluster() ? "; nodes that may fail: " + nodesThatMayFail(keySpace.clusterAdmin()) : "");
+    }
+
+    private static String nodesThatMayFail(ClusterAdmin cluster) {
+        try {
+            long members = cluster.stores().stream()
+                    .filter(ClusterAdmin.StoreLine::placement)
+                    .count();
+            return Long.toString(
+                    (Math.min(members, Long.parseLong(cluster.settings().get("replicas"))) - 1) / 2);
+        } catch (KeySpaceException e) {
+            return "unknown";
+        }
     }
 }

@@ -36,7 +36,7 @@ final class NodeProbes {
     private final ThreadScheduler timer;
     private final ClusterCheck readiness;
     private final ClusterCheck majority;
-    private volatile Supplier<String> waitsFor = () -> "the start of its Store";
+    private volatile Supplier<String> waitsFor = () -> "its own start";
     private volatile Running running;
     private final Workers metricsThread;
 

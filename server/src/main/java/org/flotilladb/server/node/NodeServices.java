@@ -147,7 +147,7 @@ final class NodeServices {
         parts.keep(NettyServer.bind(
                 threads, address, policy, security.server(authenticator, mayCreate), new Requests(true, null)));
         store.start();
-        probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
+        probes.startWaitsFor(() -> ("the other nodes of a new cluster. " + founding.waitsFor()).strip());
         MetricSource metrics = new MetricSource(node.options().advertise(), () -> status(null), values -> {
             values.put("disk_available_bytes", storage.disk.usableBytes());
             values.put("disk_capacity_bytes", storage.disk.capacityBytes());
