@@ -42,7 +42,12 @@ public final class ConcurrentRequests {
             starting = true;
         }
         for (Supplier<? extends CompletableFuture<?>> next = next(); next != null; next = next()) {
-            next.get().whenComplete((done, thrown) -> onRequestCompleted(thrown));
+            try {
+                next.get().whenComplete((done, thrown) -> onRequestCompleted(thrown));
+            } catch (RuntimeException | Error e) {
+                // In the callback of an earlier request, its future would swallow it.
+                onRequestCompleted(e);
+            }
         }
     }
 
@@ -50,9 +55,14 @@ public final class ConcurrentRequests {
     private Supplier<? extends CompletableFuture<?>> next() {
         Throwable why;
         synchronized (this) {
-            if (active < limit && failure == null && requests.hasNext()) {
-                active++;
-                return requests.next();
+            try {
+                if (active < limit && failure == null && requests.hasNext()) {
+                    Supplier<? extends CompletableFuture<?>> request = requests.next();
+                    active++;
+                    return request;
+                }
+            } catch (RuntimeException | Error e) {
+                failure = e;
             }
             starting = false;
             if (active > 0) {

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConcurrentRequestsTest {
@@ -39,6 +42,27 @@ class ConcurrentRequestsTest {
         assertEquals(
                 "refused",
                 assertThrows(CompletionException.class, all::join).getCause().getMessage());
+    }
+
+    @Test
+    void requestThatThrowsInACallbackFailsTheResult() {
+        Error full = new OutOfMemoryError();
+        Supplier<CompletableFuture<Void>> throwing = () -> {
+            throw full;
+        };
+        CompletableFuture<Void> all = ConcurrentRequests.run(List.of(requests(1).getFirst(), throwing), 1);
+        started.getFirst().complete(null);
+        assertEquals(full, all.exceptionNow());
+    }
+
+    @Test
+    void sourceThatThrowsInACallbackFailsTheResult() {
+        Iterator<Supplier<CompletableFuture<Void>>> one = requests(1).iterator();
+        Iterable<Supplier<CompletableFuture<Void>>> source =
+                () -> Stream.generate(one::next).iterator();
+        CompletableFuture<Void> all = ConcurrentRequests.run(source, 1);
+        started.getFirst().complete(null);
+        assertEquals(NoSuchElementException.class, all.exceptionNow().getClass());
     }
 
     @Test
