@@ -18,7 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Arguments: the name of the row, the measured URL, and that of its peer. The tables stay, so that other ways into a database need no load.
  */
 public final class WaysBenchmark {
-    private static final List<Integer> SIZES = List.of(1000, Integer.getInteger("ways.rows", 1_000_000));
+    private static final List<Integer> SIZES = List.of(1000, 1_000_000);
     private static final int GROUPS = 10;
     private static final int BATCH_ROWS = 1000;
     private static final int WARM_UP_ROUNDS = Integer.getInteger("ways.warmUpSeconds", 10);

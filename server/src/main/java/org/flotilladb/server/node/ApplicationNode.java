@@ -131,7 +131,7 @@ final class ApplicationNode implements EmbeddedNode {
         }
     }
 
-    /** Nobody takes the requests of a single node while it warms up. */
+    /** A single node has no other instance that would take its requests meanwhile. */
     private static boolean wantsWarmUp(NodeConfig config) {
         return switch (config.text(UrlSetting.WARM_UP)) {
             case "WAIT" -> true;
