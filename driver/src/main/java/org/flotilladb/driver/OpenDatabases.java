@@ -505,7 +505,7 @@ final class OpenDatabases {
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
             SqlDatabases.preload();
         } else {
-            // Without a network the paths are short, and their reads need the inlining.
+            // Only a node or a client has the long paths of the network, whose compilation takes minutes.
             open.parts.keep(InliningLimit.addSoon());
         }
         KeySpace keySpace =

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class WarmUp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
 
-    /** Java compiles a method after some hundred calls, and one statement in five commits. */
+    /** Java compiles a method after some hundred calls, and seven of these statements have two commits. */
     private static final int STATEMENTS = 3000;
 
     /** A slow instance is better than none. */
